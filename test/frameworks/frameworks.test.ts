@@ -47,7 +47,7 @@ async function deployTwice(t: TestContext, name: string, application: Applicatio
     const careless = await project.serve(t, start.replace(/^DATA_DIR=\S+/, ''));
     await careless.send('POST /visit');
     await careless.stop('SIGKILL');
-    assert.match(careless.output, /StarlingWarning: .* is inside the build directory .*\.next\b/);
+    assert.match(careless.output, /Error: .* is inside the build directory .*\.next\b/);
   }
 
   project.write({

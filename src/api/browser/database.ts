@@ -53,8 +53,8 @@ export async function openDatabase(options: BrowserOptions): Promise<BrowserData
     ioredis,
     call: (...words) => shared.call(words, false) as Promise<never>,
     callBuffer: (...words) => shared.call(words, true) as Promise<never>,
-    transaction: (commands) => connections.transaction(commands, false) as Promise<never>,
-    transactionBuffer: (commands) => connections.transaction(commands, true) as Promise<never>,
+    transaction: (commands) => shared.transaction(commands, false) as Promise<never>,
+    transactionBuffer: (commands) => shared.transaction(commands, true) as Promise<never>,
     connection: () => withPlainBytes(connections.open()),
     async dump() {
       await shared.settled();

@@ -55,8 +55,8 @@ export interface BrowserDatabase {
   readonly ioredis: { readonly host: string; readonly port: number; readonly password?: string };
   /**
    * Runs a command, as in `call('SET', 'key', 'value')`. An error reply rejects. All calls share
-   * one connection, so use `transaction` instead of MULTI, and `connection` for WATCH and blocking
-   * commands.
+   * one connection, so MULTI, WATCH and a SELECT after the first commands reject. Use `transaction`
+   * or `connection` for these, and `connection` for blocking commands.
    */
   call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
   /** Like `call`, but returns bulk strings as bytes. */

@@ -1,39 +1,64 @@
-/** Warns if a database is in a directory that the application's next build empties. */
-import { existsSync } from 'node:fs';
+/**
+ * Refuses a database in a directory that the application's next build empties.
+ *
+ * (1) A volume outlives the build, so the search for such a directory ends at a mount point.
+ * (2) A build needs a project. A container that has only the build's output has none around it.
+ */
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { canonicalPath } from '../../host/local-socket.ts';
+import { attempt } from '../../platforms/node/failures.ts';
 
-const ofFramework = /^\.(?:next|open-next|svelte-kit|nuxt|output|nitro|vinxi)$/;
+const ofFramework = /^\.(?:next|open-next|svelte-kit|nuxt|output|nitro|vinxi|vercel|netlify)$/;
 /** These are also ordinary names, so they count only in the root of a project. */
 const inProject = /^(?:build|dist|out)$/;
 
-/** `directory` is a canonical path. */
-export function warnIfInBuildOutput(directory: string): void {
-  const output = buildOutputAround(directory);
-  if (output === undefined) return;
-  process.emitWarning(
-    `The database in ${directory} is inside the build directory ${output}, so the next build can ` +
-      'delete it. Move it, and pass open() an absolute path outside that directory',
-    'StarlingWarning',
+/** `directory` is an absolute path, which need not exist. */
+export function refuseBuildOutput(directory: string): void {
+  const paths = ancestorsOf(canonical(directory));
+  const at = paths.findIndex(isBuildOutput);
+  if (at < 0 || paths.slice(0, at + 1).some(isMountPoint)) return;
+  throw new Error(
+    `${paths[0]} is inside the build directory ${paths[at]}, so the next build would delete the ` +
+      'database. Pass open() an absolute path outside that directory and move any data there, ' +
+      'or mount a volume',
   );
 }
 
-function buildOutputAround(path: string): string | undefined {
-  if (path === dirname(path)) return undefined;
-  return isBuildOutput(path) ? path : buildOutputAround(dirname(path));
+function canonical(path: string): string {
+  if (path === dirname(path)) return path;
+  return exists(path) ? canonicalPath(path) : join(canonical(dirname(path)), basename(path));
+}
+
+/** Begins with the path itself, and leaves out the root. */
+function ancestorsOf(path: string): string[] {
+  return path === dirname(path) ? [] : [path, ...ancestorsOf(dirname(path))];
 }
 
 function isBuildOutput(path: string): boolean {
   const name = basename(path);
+  const isProject = (one: string): boolean => exists(join(one, 'package.json'));
   // Next.js writes BUILD_ID into its directory, which the option `distDir` can rename.
-  if (ofFramework.test(name) || has(path, 'BUILD_ID')) return true;
-  return inProject.test(name) && has(dirname(path), 'package.json');
+  if (ofFramework.test(name) || exists(join(path, 'BUILD_ID'))) {
+    return ancestorsOf(dirname(path)).some(isProject);
+  }
+  return inProject.test(name) && isProject(dirname(path));
 }
 
-function has(directory: string, name: string): boolean {
-  try {
-    return existsSync(join(directory, name));
-  } catch {
-    // Node's permission model may forbid the look-up.
-    return false;
-  }
+function isMountPoint(path: string): boolean {
+  if (attempt(() => statSync(path).dev !== statSync(dirname(path)).dev) === true) return true;
+  // A bind mount can have its parent's device.
+  const escaped = path.replace(
+    /[ \t\n\\]/g,
+    (it) => `\\${it.charCodeAt(0).toString(8).padStart(3, '0')}`,
+  );
+  const mounts = attempt(() => readFileSync('/proc/self/mountinfo', 'utf8'));
+  return (
+    typeof mounts === 'string' && mounts.split('\n').some((row) => row.split(' ')[4] === escaped)
+  );
+}
+
+/** Node's permission model may forbid the look-up. */
+function exists(path: string): boolean {
+  return attempt(() => existsSync(path)) === true;
 }

@@ -4,13 +4,15 @@
  * (1) A command never runs twice. It is sent again only if the server has said that it did not run
  *     (`server/farewell.ts`). If the connection is lost otherwise, the commands in flight reject,
  *     and the next command opens a new one.
- * (2) A new connection selects the same database. It cannot restore WATCH or MULTI, so the rest of
- *     such a transaction rejects instead of running outside it.
+ * (2) A new connection has the same database and user. It cannot restore WATCH or MULTI, so the
+ *     rest of such a transaction rejects instead of running outside it.
  * (3) The process stays alive while a reply is awaited.
  * (4) Commands wait until the server has answered the greeting. A connection that a stopping server
  *     never served is therefore replaced without doubt.
  * (5) `transaction` sends MULTI, the commands and EXEC as one request, so nothing comes between
  *     them, and (1) applies to the whole.
+ * (6) On a shared connection, no command changes what another caller's commands do. MULTI and WATCH
+ *     are refused, and SELECT and AUTH are accepted only before the first other command.
  */
 import type { EventEmitter } from 'node:events';
 import { unicodeText } from '../../common/base/byte-text.ts';
@@ -49,7 +51,7 @@ interface Pending {
 
 /** Commands after which replies no longer match requests one to one, or change their types. */
 const unsupported = /^(?:[ps]?(?:un)?subscribe|monitor|hello|p?sync|replconf|reset|quit)$/i;
-const stateful = /^(?:select|multi|watch|exec|discard|unwatch|client)$/i;
+const stateful = /^(?:auth|select|multi|watch|exec|discard|unwatch|client)$/i;
 const special = new RegExp(`${unsupported.source}|${stateful.source}`, 'i');
 /** Matches the encoded request of a command that may wait forever. */
 const blocking = /^\*\d+\s+\$\d+\s+(?:b[lrz]|wait|xread.*\nblock\r)/is;
@@ -68,10 +70,14 @@ const dollar = 36;
 const zero = 48;
 
 export class Calls {
-  /** Called when `call` sends MULTI or WATCH. */
-  onTransaction: (() => void) | undefined;
+  /** True if unrelated callers use the connection; see (6). */
+  isShared = false;
   readonly #connect: Connect;
-  readonly #password: string;
+  /** The caller's last AUTH and SELECT, unless they have failed, by their names in lower case. */
+  readonly #setUp = new Map<string, readonly unknown[]>();
+  /** Those that a new connection sends. */
+  readonly #confirmed = new Map<string, readonly unknown[]>();
+  #isUsed = false;
   readonly #hold = setTimeout(() => {}, delayMsMax).unref();
   #stream: Stream | undefined;
   #state: 'none' | 'greeting' | 'ready' = 'none';
@@ -80,7 +86,6 @@ export class Calls {
   #failures = 0;
   #first: Pending | undefined;
   #last: Pending | undefined;
-  #database: unknown;
   #transaction: 'none' | 'watching' | 'queuing' | 'lost' = 'none';
   #closed: Error | undefined;
   #idle: (() => void) | undefined;
@@ -91,17 +96,17 @@ export class Calls {
 
   constructor(connect: Connect, password: string) {
     this.#connect = connect;
-    this.#password = password;
+    if (password !== '') this.#confirmed.set('auth', ['AUTH', password]);
   }
 
-  get isInTransaction(): boolean {
+  get #isInTransaction(): boolean {
     return this.#transaction !== 'none';
   }
 
-  /** Returns another connection, which starts in the same logical database. */
+  /** Returns another connection, which starts with the same database and user. */
   duplicate(): Calls {
-    const other = new Calls(this.#connect, this.#password);
-    other.#database = this.#database;
+    const other = new Calls(this.#connect, '');
+    for (const [name, words] of this.#confirmed) other.#confirmed.set(name, words);
     if (this.#closed !== undefined) other.close(this.#closed);
     return other;
   }
@@ -114,17 +119,18 @@ export class Calls {
         throw new TypeError("call expects a command, as in call('PING')");
       const request = encode(words);
       const isSpecial = special.test(name) || this.#transaction === 'lost';
-      const { isInTransaction } = this;
-      const done = isSpecial ? this.#follow(name.toLowerCase(), words[1], resolve) : resolve;
-      this.#send({
+      const pending = {
         request,
-        isInTransaction,
+        isInTransaction: this.#isInTransaction,
         queued: 0,
         isBinary,
-        resolve: done,
+        resolve,
         reject,
         next: undefined,
-      });
+      };
+      if (isSpecial) this.#follow(name.toLowerCase(), words, pending);
+      else this.#isUsed = true;
+      this.#send(pending);
     });
   }
 
@@ -135,7 +141,8 @@ export class Calls {
     const request = Buffer.concat(
       parts.map((one) => (typeof one === 'string' ? Buffer.from(one) : one)),
     );
-    const { isInTransaction } = this;
+    const isInTransaction = this.#isInTransaction;
+    this.#isUsed = true;
     const state = this.#transaction;
     if (state === 'queuing') throw new TypeError('transaction cannot be used after MULTI');
     this.#transaction = 'none';
@@ -191,15 +198,22 @@ export class Calls {
     clearTimeout(this.#hold);
   }
 
-  /** Tracks the state of the connection; see (2). Returns the callback for the reply. */
-  #follow(name: string, argument: unknown, resolve: Pending['resolve']): Pending['resolve'] {
+  /** Tracks the state of the connection; see (2). */
+  #follow(name: string, words: readonly unknown[], pending: Pending): void {
     const state = this.#transaction;
-    if (unsupported.test(name) || (name === 'client' && /^reply$/i.test(String(argument)))) {
+    if (unsupported.test(name) || (name === 'client' && /^reply$/i.test(String(words[1])))) {
       const what = name === 'client' ? 'CLIENT REPLY' : name.toUpperCase();
       throw new TypeError(`call does not support ${what}. Use a client library`);
     }
-    if (name === 'select' && state === 'queuing') {
-      throw new TypeError('call does not support SELECT in a transaction');
+    const isSetUp = name === 'select' || name === 'auth';
+    if (isSetUp && state === 'queuing') {
+      throw new TypeError(`call does not support ${name.toUpperCase()} in a transaction`);
+    }
+    if (this.isShared && (name === 'multi' || name === 'watch')) {
+      throw new TypeError(
+        `db.call() does not support ${name.toUpperCase()}, because all its callers share one ` +
+          'connection. Use db.transaction(), or db.connection() for WATCH',
+      );
     }
     if (name === 'exec' || name === 'discard' || (name === 'unwatch' && state !== 'queuing')) {
       this.#transaction = 'none';
@@ -207,13 +221,30 @@ export class Calls {
     if (state === 'lost') {
       throw new Error(`${aborted}. End it with EXEC or DISCARD`);
     }
-    if (name === 'multi' || name === 'watch') this.onTransaction?.();
     if (name === 'multi') this.#transaction = 'queuing';
     else if (name === 'watch' && state === 'none') this.#transaction = 'watching';
-    if (name !== 'select') return resolve;
-    return (value) => {
-      this.#database = argument;
+    if (isSetUp) this.#changeSetUp(name, words, pending);
+  }
+
+  #changeSetUp(name: string, words: readonly unknown[], pending: Pending): void {
+    const current = this.#setUp.get(name) ?? this.#confirmed.get(name);
+    const usual = name === 'select' ? '0' : undefined;
+    const isSame = (current?.slice(1).join('\0') ?? usual) === words.slice(1).join('\0');
+    if (this.isShared && !isSame && (this.#isUsed || this.#setUp.has(name))) {
+      throw new TypeError(
+        `${name.toUpperCase()} would affect the other callers of db.call(), which share one ` +
+          'connection. Send it before any other command, or use db.connection()',
+      );
+    }
+    const { reject, resolve } = pending;
+    this.#setUp.set(name, words);
+    pending.resolve = (value) => {
+      this.#confirmed.set(name, words);
       resolve(value);
+    };
+    pending.reject = (error) => {
+      if (this.#setUp.get(name) === words) this.#setUp.delete(name);
+      reject(error);
     };
   }
 
@@ -243,10 +274,10 @@ export class Calls {
       return;
     }
     const commands = [
-      ...(this.#password === '' ? [] : [['AUTH', this.#password]]),
+      this.#confirmed.get('auth'),
       ['CLIENT', 'SETINFO', 'LIB-NAME', callsLibrary],
-      ...(this.#database === undefined ? [] : [['SELECT', this.#database]]),
-    ];
+      this.#confirmed.get('select'),
+    ].filter((words) => words !== undefined);
     // CLIENT may be renamed or forbidden.
     this.#greeting = commands.map(([name]) => name !== 'CLIENT');
     for (const words of commands) stream.write(encode(words));

@@ -5,26 +5,13 @@
 import { Calls, type Connect } from './calls.ts';
 import type { Connection } from './index.ts';
 
-const sharingWarning =
-  'db.call() shares one connection, so unrelated calls can join its MULTI or end its WATCH. Use ' +
-  'db.transaction(), or db.connection() for WATCH';
-
 export class Connections {
   readonly shared: Calls;
   readonly #private = new Set<Calls>();
 
   constructor(connect: Connect, password: string) {
     this.shared = new Calls(connect, password);
-    this.shared.onTransaction = () => {
-      this.shared.onTransaction = undefined;
-      process.emitWarning(sharingWarning, 'StarlingWarning', 'STARLING_SHARED_TRANSACTION');
-    };
-  }
-
-  /** Keeps the order of the shared connection, unless a caller has left MULTI or WATCH open. */
-  transaction(commands: unknown, isBinary: boolean): Promise<unknown> {
-    if (!this.shared.isInTransaction) return this.shared.transaction(commands, isBinary);
-    return this.borrow((calls) => calls.transaction(commands, isBinary));
+    this.shared.isShared = true;
   }
 
   /** Runs `work` on a private connection. */

@@ -1,4 +1,5 @@
 /** Creates and checks the data directory, and notices if another directory takes its name. */
+
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -7,6 +8,7 @@ import { byteText } from '../../common/base/byte-text.ts';
 import type { Failure } from '../../common/platform/failure.ts';
 import type { Lock } from '../../common/platform/locks.ts';
 import { canonicalPath, privateName, removeAlias } from '../../host/local-socket.ts';
+import { literalPath } from '../../host/options/check.ts';
 import { nodeDisk } from '../../platforms/node/disk.ts';
 import { attemptVoid } from '../../platforms/node/failures.ts';
 import { isInPlace } from '../../platforms/node/locks/lock-directory.ts';
@@ -113,7 +115,7 @@ export function pathOf(path: unknown, caller: string): string {
   if (typeof path !== 'string' || path === '') throw new TypeError(expects);
   // A scheme has at least two letters, unlike a drive. The URL may contain a password.
   const scheme = /^(?:file:|[a-z][a-z0-9+.-]+:\/\/)/i.exec(path)?.[0];
-  if (scheme === undefined) return path;
+  if (scheme === undefined) return literalPath(path);
   const advice = /^file:/i.test(scheme) ? 'Pass new URL(…)' : 'Use a client to connect to a server';
   throw new TypeError(`${expects}, not a ${scheme} URL. ${advice}`);
 }

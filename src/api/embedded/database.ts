@@ -139,11 +139,11 @@ export class OpenDatabase extends EventEmitter implements Database {
   }
 
   transaction<Result>(commands: readonly Command[]): Promise<Result> {
-    return this.#connections.transaction(commands, false) as Promise<Result>;
+    return this.#connections.shared.transaction(commands, false) as Promise<Result>;
   }
 
   transactionBuffer<Result>(commands: readonly Command[]): Promise<Result> {
-    return this.#connections.transaction(commands, true) as Promise<Result>;
+    return this.#connections.shared.transaction(commands, true) as Promise<Result>;
   }
 
   connection(): Connection {

@@ -4,11 +4,12 @@
  * built-in class, which leaves `globalThis` and `process` unchanged.
  */
 
+import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { held } from '../../platforms/node/held.ts';
 import { warnIfDirectoriesUnsynced } from '../../platforms/node/permissions.ts';
-import { warnIfInBuildOutput } from './build-output.ts';
+import { refuseBuildOutput } from './build-output.ts';
 import { pathOf, prepareDirectory, temporaryDirectory } from './data-directory.ts';
 import { OpenDatabase } from './database.ts';
 import type { Database } from './index.ts';
@@ -22,7 +23,7 @@ interface Entry {
 }
 
 /** The number in the name must change whenever `Entry` does. */
-const tableKey = Symbol.for('starling.databases.6');
+const tableKey = Symbol.for('starling.databases.7');
 
 function table(): Map<string, Entry> {
   if (!(tableKey in Worker)) Object.defineProperty(Worker, tableKey, { value: new Map() });
@@ -33,12 +34,14 @@ export async function openDatabase(path: string | URL, options: object): Promise
   const isMemory = path === ':memory:';
   const given = pathOf(path, 'open');
   const settings = settingsOf(options, isMemory);
+  // A tool may be needed to rescue the data.
+  if (!isMemory && !settings.isTool && !table().has(resolve(given)))
+    refuseBuildOutput(resolve(given));
   const directory = isMemory ? temporaryDirectory() : prepareDirectory(given, settings);
   if (!isMemory) warnIfDirectoriesUnsynced();
   const entries = table();
   const known = entries.get(directory);
   if (known === undefined) {
-    if (!isMemory) warnIfInBuildOutput(directory);
     const database: OpenDatabase = new OpenDatabase(directory, settings, () => {
       if (entries.get(directory)?.database === database) entries.delete(directory);
     });

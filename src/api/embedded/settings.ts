@@ -8,6 +8,7 @@ import {
   aText,
   checkOptions,
   directivesByName,
+  literalPath,
   moduleObjects,
   type OptionTable,
 } from '../../host/options/check.ts';
@@ -131,5 +132,5 @@ export function settingsOf(unchecked: unknown, isMemory: boolean): Settings {
 }
 
 function destination(given: string): string {
-  return given.includes('://') ? given : resolve(given);
+  return given.includes('://') ? given : resolve(literalPath(given));
 }

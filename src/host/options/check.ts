@@ -121,3 +121,20 @@ export function checkNumber(name: string, value: number, least: number, most: nu
   if (Number.isInteger(value) && value >= least && value <= most) return;
   throw new TypeError(`${name} must be an integer from ${least} to ${most}, got ${value}`);
 }
+
+/** Relative paths that were meant to be something else, and what to do about each. */
+const mistakenPaths: readonly (readonly [RegExp, string])[] = [
+  [/^~/, "Only a shell expands '~'. Use path.join(os.homedir(), …)"],
+  [/^(?:\$[{A-Za-z_]|%\w+%)/, 'Only a shell expands variables. Use process.env'],
+  [/^(?:undefined|null)(?:[\\/]|$)/, 'A variable in it has no value. Set that variable'],
+  [/^[\w.-]{2,}:\d+$/, 'For a server, use a redis:// URL'],
+];
+
+/** Returns the path, unless using it would create a directory that the caller has not meant. */
+export function literalPath(path: string): string {
+  const advice = mistakenPaths.find(([pattern]) => pattern.test(path))?.[1];
+  if (advice === undefined) return path;
+  throw new TypeError(
+    `Invalid path '${path}'. ${advice}, or write './${path}' if that is its name`,
+  );
+}

@@ -18,6 +18,8 @@ const restartDelayUs = 5_000_000;
 export class ServerAof {
   readonly log: AppendOnlyLog;
   readonly rewrite: LogRewrite;
+  /** If set, CONFIG SET cannot turn the AOF off, and gives this reason. */
+  whyRequired: string | undefined;
   readonly #server: Server;
   readonly #switched: SwitchedLog;
   /** When to try again, after `restart` has failed. */
@@ -74,6 +76,7 @@ export class ServerAof {
   applyConfig(): string | undefined {
     const { config, engine } = this.#server;
     const isWanted = config.bool('appendonly');
+    if (!isWanted && this.whyRequired !== undefined) return this.whyRequired;
     const { state } = this.log;
     if (!isWanted && state !== 'off' && this.log.isOurs()) this.#server.dataFiles.forgetSwitch();
     if (!isWanted) this.#end();

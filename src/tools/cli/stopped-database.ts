@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { unicodeText } from '../../common/base/byte-text.ts';
 import { privateName, toolOption } from '../../host/local-socket.ts';
 import type { Options } from './options.ts';
@@ -31,7 +31,7 @@ export async function withDatabase(
   // The client logs in if it was given a password, which fails on a server that has none.
   const directives = password ? { requirepass: unicodeText(password) } : {};
   const options = { [toolOption]: true, directives };
-  const db = await open(unicodeText(directory), options).catch(fail);
+  const db = await open(resolve(unicodeText(directory)), options).catch(fail);
   try {
     return await run();
   } finally {

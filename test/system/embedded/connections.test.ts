@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { until } from '../../until.ts';
 import { scratchDirectory } from '../program.ts';
 import { Application, open, runOnce } from './application.ts';
 
@@ -80,18 +79,18 @@ test('a takeover runs a waiting transaction once, unless it depends on WATCH', a
   assert.deepEqual(await own.transaction(commands('INCR n')), [2]);
 });
 
-test('MULTI on the shared connection warns once, and affects no transaction or copy', async (t) => {
-  const { mock } = t.mock.method(process, 'emitWarning', () => {});
-  await using db = await open(scratchDirectory(t), { inline });
-  await db.call('WATCH', 'a');
-  await db.call('MULTI');
-  assert.equal(await db.call('INCR', 'n'), 'QUEUED');
-  assert.deepEqual(await db.transaction(commands('INCR n')), [1]);
-  const copy = scratchDirectory(t);
-  await db.copy(copy);
-  assert.deepEqual([await db.call('EXEC'), await runOnce(copy, ['GET', 'n'])], [[2], '1']);
-  assert.equal(mock.callCount(), 1);
-  assert.match(String(mock.calls[0].arguments[0]), /Use db\.transaction/);
+test("the shared connection refuses what would affect another caller's commands", async () => {
+  await using db = await open(':memory:', { inline });
+  await assert.rejects(db.call('SELECT', 99), /out of range/);
+  await Promise.all([db.call('SELECT', 1), assert.rejects(db.call('SELECT', 2), /other callers/)]);
+  for (const name of ['MULTI', 'watch']) await assert.rejects(db.call(name), /db\.transaction/);
+  assert.equal(await db.call('INCR', 'n'), 1);
+  assert.equal(await db.call('select', '1'), 'OK');
+  await assert.rejects(db.call('SELECT', 0), /db\.connection/);
+  await assert.rejects(db.call('AUTH', 'user', 'password'), /db\.connection/);
+  const own = db.connection();
+  for (const database of [2, 0]) await own.call('SELECT', database);
+  assert.deepEqual([await own.call('GET', 'n'), await db.call('GET', 'n')], [null, '1']);
 });
 
 test('copy does not wait behind BLPOP, and fills a directory without replacing it', async (t) => {
@@ -123,19 +122,15 @@ test('copy has the earlier writes that were not awaited', async (t) => {
   assert.deepEqual(await calls, ['OK', ['list', 'job']]);
 });
 
-test('copy has every write while the AOF is off, or not yet rewritten', async (t) => {
+test('the AOF cannot be turned off, and copy has every write during a rewrite', async (t) => {
   const directives = { appenddirname: 'log', requirepass: 'secret' };
   await using db = await open(scratchDirectory(t), { inline, directives });
-  for (const state of ['no', 'yes']) {
-    await db.transaction(commands(`CONFIG SET appendonly ${state}`));
-    await db.call('SET', 'state', state);
-    const copy = scratchDirectory(t);
-    await db.copy(copy);
-    assert.equal(await runOnce(copy, ['GET', 'state'], { directives }), state);
-  }
-  await until(async () =>
-    /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/.test(await db.call('INFO')),
-  );
+  await assert.rejects(db.call('CONFIG', 'SET', 'appendonly', 'no'), /would lose all later/);
+  assert.equal(await db.call('CONFIG', 'SET', 'appendonly', 'yes'), 'OK');
+  await db.transaction(commands('BGREWRITEAOF', 'SET key value'));
+  const copy = scratchDirectory(t);
+  await db.copy(copy);
+  assert.equal(await runOnce(copy, ['GET', 'key'], { directives }), 'value');
 });
 
 test("a copy of ':memory:' is exact, and is the only data on disk", async (t) => {

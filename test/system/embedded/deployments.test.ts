@@ -1,12 +1,13 @@
 /** An embedded database in an application that is built, edited and deployed again. */
 import assert from 'node:assert/strict';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { until } from '../../until.ts';
 import { expectRightWrites, refusal, trafficCode, warningsIn } from '../module-releases.ts';
 import { scratchDirectory } from '../program.ts';
-import { Application, open } from './application.ts';
+import { Application, open, root, runOnce } from './application.ts';
 
 function warningsOf(t: TestContext): () => string[] {
   const { mock } = t.mock.method(process, 'emitWarning', () => {});
@@ -18,19 +19,49 @@ const optionsWith = (run: () => unknown, more = {}) => ({
   modules: [{ name: 'm', commands: { 'm.get': { access: 'read', run, ...more } } }],
 });
 
-test('a database inside a build directory causes a warning', async (t) => {
-  const warnings = warningsOf(t);
-  const project = scratchDirectory(t);
-  mkdirSync(join(project, 'renamed'));
+test('a build directory is refused before anything is created in it', async (t) => {
+  const [project, image] = [scratchDirectory(t), scratchDirectory(t)];
+  for (const name of ['renamed', 'dist']) mkdirSync(join(project, name));
   for (const name of ['package.json', 'renamed/BUILD_ID']) writeFileSync(join(project, name), '{}');
-  const inside = ['.next/standalone/data', '.output/data', 'build/data', 'renamed/standalone/data'];
-  for (const path of [...inside, 'data', 'data-of/build', 'next/data']) {
-    await (await open(join(project, path), { inline: true })).close();
+  symlinkSync(image, join(project, 'dist/link'), 'junction');
+  for (const path of ['.next/standalone/data', '.output/data', 'build', 'renamed/a/data']) {
+    const refusal = new RegExp(`inside the build directory \\S*${path.split('/')[0]}, .*outside`);
+    await assert.rejects(open(join(project, path)), refusal);
+    assert(!existsSync(join(project, path)));
   }
-  assert.deepEqual(
-    warnings().map((text) => /inside the build directory \S*[\\/]([^\\/,]+),/.exec(text)?.[1]),
-    inside.map((path) => path.split('/')[0]),
-  );
+  for (const path of ['data', 'data-of/build', 'next/data', 'dist/link/data']) {
+    await runOnce(join(project, path), ['PING']);
+  }
+  await runOnce(join(image, '.output/data'), ['PING']);
+});
+
+const cannotMount = spawnSync('unshare', ['-rm', 'true']).status !== 0 && 'needs namespaces';
+
+test('a volume inside a build directory is accepted', { skip: cannotMount }, (t) => {
+  const [project, volume] = [scratchDirectory(t), scratchDirectory(t)];
+  const mounted = join(project, '.next/a volume');
+  mkdirSync(mounted, { recursive: true });
+  writeFileSync(join(project, 'package.json'), '{}');
+  const code = "require('starling/embedded').open(process.argv[1], { inline: true })";
+  const script = 'mount --bind "$1" "$2" && exec "$3" -e "$4" "$2/data"';
+  const args = ['-rm', 'sh', '-c', script, 'sh', volume, mounted, process.execPath, code];
+  const { stderr } = spawnSync('unshare', args, { cwd: root, encoding: 'utf8' });
+  assert(existsSync(join(volume, 'data/appendonlydir')), stderr);
+});
+
+test('a path that only a shell would understand is refused', async (t) => {
+  const code = `process.chdir(directory);
+    const db = await open('./~', { inline: true });
+    const paths = ['~/shop', '~', '$HOME/shop', '%APPDATA%/shop', 'undefined/shop', 'redis:6379'];
+    for (const path of paths) {
+      const uses = [open(path), db.copy(path), open('other', { backupTo: path })];
+      for (const { reason } of await Promise.allSettled(uses)) {
+        if (!/^TypeError: Invalid path/.test(reason)) console.log(path, reason);
+      }
+    }`;
+  const directory = scratchDirectory(t);
+  assert.deepEqual(await new Application(t, directory, code).end(), ['0']);
+  assert.deepEqual(readdirSync(directory), ['~']);
 });
 
 test('copies of a module share a database, which runs the latest one', async (t) => {

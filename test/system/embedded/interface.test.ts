@@ -27,13 +27,14 @@ for (const inline of [false, true]) {
     await assert.rejects(db.call('SUBSCRIBE', 'news'), /does not support SUBSCRIBE/);
     await assert.rejects(db.call('SET', 'a', undefined as never), /got undefined/);
     const other = new Redis({ ...db.ioredis, retryStrategy: null }).on('error', () => {});
-    await db.call('MULTI');
+    const own = db.connection();
+    await own.call('MULTI');
     const restarted = once(db, 'owner');
     other.shutdown().catch(() => {});
     await until(() => !db.isOwner);
     await until(() => db.isOwner).then(() => restarted);
-    await assert.rejects(db.call('DEL', 'é'), /transaction was aborted/);
-    await assert.rejects(db.call('EXEC'), /transaction was aborted/);
+    await assert.rejects(own.call('DEL', 'é'), /transaction was aborted/);
+    await assert.rejects(own.call('EXEC'), /transaction was aborted/);
     const last = db.call('EXISTS', 'é');
     await db.close();
     assert.equal(await last, 1);

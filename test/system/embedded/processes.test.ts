@@ -213,11 +213,12 @@ test('a takeover aborts a transaction that has begun, and runs the calls after i
   const owner = new Application(t, directory, code);
   await owner.line();
   const db = await open(directory, { inline: true });
-  await db.call('WATCH', 'a');
+  const own = db.connection();
+  await own.call('WATCH', 'a');
   const begun = [['BLPOP', 'none', '0'], ['MULTI'], ['INCR', 'a'], ['EXEC']];
   const whole = [['MULTI'], ['INCR', 'b'], ['EXEC']];
   const results = [...begun, ...whole].map(([name, ...args]) =>
-    db.call(name, ...args).catch(({ message }: Error) => message),
+    own.call(name, ...args).catch(({ message }: Error) => message),
   );
   assert.deepEqual(await Promise.all(results), [
     ...begun.map(() => 'The transaction was aborted by a restart'),
@@ -244,13 +245,6 @@ test(
     assert.deepEqual(await application.end(), ['0', 'refused', '1'], application.errors);
   },
 );
-
-test('close rejects if the AOF was turned off', async (t) => {
-  await assert.rejects(
-    runOnce(scratchDirectory(t), ['CONFIG', 'SET', 'appendonly', 'no']),
-    /appendonly was turned off/,
-  );
-});
 
 test('SHUTDOWN is not repeated on the next server', async (t) => {
   for (const inline of [false, true]) {

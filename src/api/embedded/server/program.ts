@@ -139,6 +139,8 @@ export class EmbeddedServer {
       else this.#events.post({ is: 'problem', why: unicodeText(refusal) });
     };
     if (!server.config.bool('appendonly')) return;
+    server.aof.whyRequired =
+      "an embedded database would lose all later writes. To keep no data, use open(':memory:')";
     try {
       this.#files = new DataFiles(server, this.#start, (text) => {
         this.#events.post({ is: 'warning', text });
@@ -172,14 +174,6 @@ export class EmbeddedServer {
     });
   }
 
-  #endRun(): void {
-    const server = this.#server as Server;
-    sayFarewell(server);
-    if (this.#files !== undefined && !server.config.bool('appendonly')) {
-      this.#failure ??= 'appendonly was turned off, and the writes since then are lost';
-    }
-  }
-
   #fail(why: string): void {
     this.#failure ??= why;
     this.#exit(1);
@@ -192,7 +186,7 @@ export class EmbeddedServer {
     if (code !== 0) this.#failure ??= 'it was closed while it was loading';
     else if (problem !== undefined) this.#failure = `AOF error: ${problem}`;
     else if (this.#isReady) this.#files?.record();
-    if (code === 0 && problem === undefined && this.#isReady) this.#endRun();
+    if (code === 0 && problem === undefined && this.#isReady) sayFarewell(this.#server as Server);
     if (backups?.unsent !== undefined) this.#failure ??= `backup error: ${backups.unsent}`;
     const why = this.#failure === undefined ? undefined : unicodeText(this.#failure).trim();
     this.#platform.stop(() => this.#events.exited(why));
