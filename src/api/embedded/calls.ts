@@ -156,6 +156,16 @@ export class Calls {
     return replies;
   }
 
+  /** Opens the connection without waiting for a reply. The next call reports a failure. */
+  async connect(): Promise<void> {
+    if (this.#state === 'none' && this.#closed === undefined) await this.#open();
+  }
+
+  /** While the process exits, sends the commands that wait for the greeting's reply. */
+  flush(): void {
+    if (this.#state === 'greeting') this.#writePending();
+  }
+
   /** Resolves when the calls so far have ended, up to the first blocking command. */
   settled(): Promise<void> {
     let last: Pending | undefined;
@@ -255,12 +265,12 @@ export class Calls {
     } else this.#last.next = pending;
     this.#last = pending;
     if (this.#state === 'ready') this.#stream?.write(pending.request);
-    else if (this.#state === 'none') this.#open();
+    else if (this.#state === 'none') void this.#open();
   }
 
-  #open(): void {
+  #open(): Promise<void> {
     this.#state = 'greeting';
-    this.#connect(this.#failures).then(
+    return this.#connect(this.#failures).then(
       (stream) => this.#greet(stream),
       (error: Error) => this.#lose(error),
     );
@@ -290,10 +300,12 @@ export class Calls {
     } else if (this.#greeting.length === 0) {
       this.#state = 'ready';
       this.#failures = 0;
-      for (let one = this.#first; one !== undefined; one = one.next) {
-        this.#stream?.write(one.request);
-      }
+      this.#writePending();
     }
+  }
+
+  #writePending(): void {
+    for (let one = this.#first; one !== undefined; one = one.next) this.#stream?.write(one.request);
   }
 
   /** Moves to a new connection. None of the pending commands has run. */
@@ -301,7 +313,7 @@ export class Calls {
     if (this.#state === 'greeting') this.#failures++;
     this.#disconnect();
     while (this.#first?.isInTransaction === true) this.#next()?.reject(new Error(aborted));
-    if (this.#first !== undefined) this.#open();
+    if (this.#first !== undefined) void this.#open();
     else if (this.#transaction !== 'none') this.#transaction = 'lost';
   }
 

@@ -38,6 +38,10 @@ export class Connections {
     };
   }
 
+  flush(): void {
+    for (const calls of [this.shared, ...this.#private]) calls.flush();
+  }
+
   async drain(): Promise<void> {
     await Promise.all([this.shared, ...this.#private].map((calls) => calls.drain()));
   }

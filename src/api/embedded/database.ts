@@ -10,9 +10,8 @@
  */
 import { EventEmitter, once } from 'node:events';
 import { existsSync, writeSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { socketOptionsFor } from '../../host/in-process/client-options.ts';
+import { routePath } from '../../host/in-process/client-options.ts';
 import { lacksAlias, socketAddress } from '../../host/local-socket.ts';
 import { attemptVoid } from '../../platforms/node/failures.ts';
 import { held } from '../../platforms/node/held.ts';
@@ -24,7 +23,6 @@ import {
 } from '../../platforms/node/timers.ts';
 import type { Stream } from './calls.ts';
 import { Connections } from './connections.ts';
-import { connectorOf, type InlineSocket } from './connector.ts';
 import { copyData, layoutOf, makeCopy } from './copy.ts';
 import { DataDirectory, ignoreInGit, makePrivate, pathOf } from './data-directory.ts';
 import { DrainingSocket } from './draining-socket.ts';
@@ -62,7 +60,7 @@ export class OpenDatabase extends EventEmitter implements Database {
   readonly #renewal: NodeJS.Timeout;
   readonly #demand: Demand;
   readonly #connections: Connections;
-  readonly #connector: object;
+  readonly #endRoute: (() => void) | undefined;
   readonly #offProcessEnd: () => void;
   #role: Role | undefined;
   #endRoleNow: (() => string | undefined) | undefined;
@@ -87,8 +85,9 @@ export class OpenDatabase extends EventEmitter implements Database {
     this.#directory = new DataDirectory(directory, settings);
     this.#demand = new Demand(settings.policy);
     this.#connections = new Connections((failures) => this.#connect(failures), settings.password);
-    const Connector = connectorOf(() => this.#openSocket());
-    this.#connector = settings.isInline ? { Connector } : {};
+    this.#endRoute = settings.isInline
+      ? routePath(this.#address, (start) => this.#role?.server?.connect?.(start))
+      : undefined;
     this.#renewal = setInterval(() => this.#keepAlias(), aliasCheckMs);
     if (!settings.keepsProcess) this.#renewal.unref();
     this.#offProcessEnd = onProcessEnd({
@@ -104,12 +103,11 @@ export class OpenDatabase extends EventEmitter implements Database {
   // Clients modify their options, so each call returns a new object.
 
   get ioredis(): Database['ioredis'] {
-    return { path: this.#address, ...this.#login, ...this.#connector };
+    return { path: this.#address, ...this.#login };
   }
 
   get nodeRedis(): Database['nodeRedis'] {
-    const inline = this.#settings.isInline ? socketOptionsFor(() => this.#openSocket()) : {};
-    return { socket: { path: this.#address, tls: false, ...inline }, ...this.#login };
+    return { socket: { path: this.#address, tls: false }, ...this.#login };
   }
 
   get #login(): { password?: string } {
@@ -179,6 +177,7 @@ export class OpenDatabase extends EventEmitter implements Database {
     }
     const aof = join(this.directory, this.#settings.aofDirectory);
     if (existsSync(aof)) this.#aofDirectory = aof;
+    await this.#connectEarly();
     setImmediate(() => {
       const lines = this.#earlyLines ?? [];
       this.#earlyLines = undefined;
@@ -248,12 +247,14 @@ export class OpenDatabase extends EventEmitter implements Database {
   #release(): void {
     this.#forget();
     this.#offProcessEnd();
+    this.#endRoute?.();
     this.#demand.release();
     this.#directory.close();
   }
 
   /** Events and warnings are no longer delivered, so a failure goes to standard error. */
   #exit(): void {
+    this.#connections.flush();
     const why = this.#endRoleNow?.();
     if (why !== undefined && !this.isDeleted) {
       attemptVoid(() => writeSync(2, `The database in ${this.directory} failed: ${why}\n`));
@@ -267,8 +268,9 @@ export class OpenDatabase extends EventEmitter implements Database {
     attemptVoid(() => socketAddress(this.directory));
   }
 
-  #openSocket(): InlineSocket | Socket {
-    return this.#role?.server?.connect?.() ?? connect(this.#address);
+  /** A call just before `process.exit` has no time to connect. */
+  async #connectEarly(): Promise<void> {
+    if (!this.#settings.isTool) await this.#connections.shared.connect();
   }
 
   /** Waits for a takeover, during which no server listens. */
@@ -348,6 +350,7 @@ export class OpenDatabase extends EventEmitter implements Database {
       if (role === undefined) {
         if (signal.aborted || this.isDeleted) return undefined;
         role = await this.#takeRole();
+        void this.#connectEarly();
         // A listener that throws must not interrupt `#keepRole`.
         if (this.isOwner) setImmediate(() => this.emit('owner'));
         if (role.shortfall !== undefined) this.#report(role.shortfall);

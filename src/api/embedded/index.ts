@@ -8,8 +8,8 @@
  *   application ── Unix socket ──▶ server thread of the process that holds the directory's lock
  *
  * (1) The only effects on the process are a listener for its exit, which closes open databases, and
- *     the hook that `nodeRedis` needs with `inline`. There are no signal handlers, V8 flags or
- *     standard output.
+ *     with `inline` a hook in `net.connect`. There are no signal handlers, V8 flags or standard
+ *     output.
  * (2) This file's declarations are shipped as they are, so they must not refer to other files.
  */
 import { openDatabase } from './open-databases.ts';
@@ -45,7 +45,7 @@ export interface OpenOptions {
   readonly restoreFrom?: string;
   /**
    * Runs the server on the application's thread, as SQLite does, instead of its own. Commands then
-   * cross no socket and are several times as fast, but a slow one blocks the application.
+   * cross no socket and are several times as fast, but a slow script blocks the application.
    */
   readonly inline?: boolean;
   /**

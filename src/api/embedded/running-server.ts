@@ -1,12 +1,13 @@
 /** Starts, observes and stops the server, on its own thread or on the application's. */
 import type { WorkerOptions } from 'node:worker_threads';
+import { emptyContext, keepContext } from '../../host/in-process/contexts.ts';
 import { InProcessNetwork } from '../../host/in-process/network.ts';
-import { slicedQueue } from '../../host/in-process/sliced-queue.ts';
+import { RunQueue } from '../../host/in-process/run-queue.ts';
 import { oldGenerationBytesMax } from '../../platforms/node/heap-statistics.ts';
 import { held } from '../../platforms/node/held.ts';
 import { withoutNodeOptions } from '../../platforms/node/permissions.ts';
-import { backgroundTimer } from '../../platforms/node/timers.ts';
-import { InlineSocket } from './connector.ts';
+import { backgroundTimer, monotonicMs, setImmediate } from '../../platforms/node/timers.ts';
+import { InlineSocket } from './inline-socket.ts';
 import {
   type FromServer,
   newEnding,
@@ -25,8 +26,8 @@ export interface RunningServer {
   closeNow(): string | undefined;
   /** Called when the event loop is empty. */
   beforeExit?(): void;
-  /** Connects without a socket, if the server is on this thread. */
-  connect?(): InlineSocket;
+  /** Connects without a socket, after `start`, if the server is on this thread. */
+  connect?(start?: Promise<unknown>): InlineSocket;
   /** Takes the handlers of new copies of the modules, if the server is on this thread. */
   replaceHandlers?(modules: ServerStart['modules']): void;
 }
@@ -35,6 +36,8 @@ type Receive = (message: FromServer) => void;
 
 /** Longer than the limits that the server applies to its backup. */
 const exitMsMax = 30_000;
+/** How long inline commands can follow each other before timers and I/O get a turn. */
+const turnMsMax = 3;
 
 export async function runOnThread(start: ServerStart, receive: Receive): Promise<RunningServer> {
   if (process.permission?.has('worker') === false) {
@@ -70,16 +73,14 @@ export async function runOnThread(start: ServerStart, receive: Receive): Promise
 
 export async function runInline(start: ServerStart, receive: Receive): Promise<RunningServer> {
   const { program, saveCache } = await loadProgram();
-  const queue = slicedQueue(
-    () => globalThis,
-    (): boolean => network.jobRequests.take(),
-  );
-  let isExiting = false;
-  // A client that lost its connection during the exit would throw, and change the exit code.
-  const soon = (run: () => void): void => {
-    if (!isExiting) queue.soon(run);
+  const enter = emptyContext();
+  let turnEndMs = 0;
+  const nextIteration = (run: () => void): void => {
+    turnEndMs = monotonicMs() + turnMsMax;
+    setImmediate(run);
   };
-  const network = new InProcessNetwork(soon);
+  const queue = new RunQueue(nextIteration, () => monotonicMs() > turnEndMs, enter);
+  const network = new InProcessNetwork(queue.soon, enter);
   const path = start.address;
   let end: (why: string | undefined) => void = () => {};
   const exited = new Promise<string | undefined>((resolve) => {
@@ -87,18 +88,17 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
   });
   // A listener of the application must not run in the middle of a command.
   const post: Receive = (message) => queueMicrotask(() => receive(message));
-  const server = new program.EmbeddedServer(start, { post, exited: end }, soon);
-  network.listen(
-    { path, backlog: 0 },
-    (link) => server.accept(link),
-    () => {},
-  );
+  let server!: InstanceType<typeof program.EmbeddedServer>;
+  enter(() => {
+    server = new program.EmbeddedServer(start, { post, exited: end }, queue);
+  });
+  server.listenInProcess(network);
   void exited.then(saveCache);
   return {
     exited,
-    close: () => server.close(false),
+    close: () => enter(() => server.close(false)),
     closeNow() {
-      isExiting = true;
+      InlineSocket.isMuted = true;
       const why = server.closeNow();
       saveCache();
       return why;
@@ -112,7 +112,8 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
       });
     },
     replaceHandlers: (modules) => server.replaceHandlers(modules),
-    connect: () => new InlineSocket(network, { path }, { after: backgroundTimer }),
+    connect: (when) =>
+      keepContext(new InlineSocket(network, { path }, { after: backgroundTimer, start: when })),
   };
 }
 

@@ -93,8 +93,6 @@ export function settingsOf(unchecked: unknown, isMemory: boolean): Settings {
   const directives: Record<string, unknown> = {
     ...hostedDirectives,
     appendonly: !isMemory,
-    // A call is answered without an iteration of the event loop.
-    'scheduler-slice-us': 0,
     // The default name contains the host name, which a restore on a new machine would not find.
     'backup-name': 'starling',
     ...(backupTo ? { 'backup-changes-every': 5 } : {}),

@@ -63,7 +63,9 @@ export interface RealRoute {
   connected(): void;
 }
 
-let isWrapped = false;
+const wrapped = new Set<object>();
+/** By the path of a Unix socket or a named pipe. */
+const pathRoutes = new Map<unknown, (start: Promise<unknown>) => InProcessSocket | undefined>();
 let route: ((options: object) => Open | RealRoute | undefined) | undefined;
 let openNext: Open | undefined;
 
@@ -79,6 +81,21 @@ export function routeSockets(choose: typeof route): void {
   route = choose;
 }
 
+/**
+ * Lets `open` replace the sockets to `path` that are asked for as client libraries do, with only an
+ * options object. Returns a function that ends this.
+ */
+export function routePath(
+  path: string,
+  open: (start: Promise<unknown>) => InProcessSocket | undefined,
+): () => void {
+  wrap(builtin('node:net'), ['connect', 'createConnection']);
+  pathRoutes.set(path, open);
+  return () => {
+    if (pathRoutes.get(path) === open) pathRoutes.delete(path);
+  };
+}
+
 /** Selects `open` for the socket that the running code is about to create. */
 export function routeNextSocket(open: Open): void {
   openNext = open;
@@ -88,17 +105,22 @@ export function routeNextSocket(open: Open): void {
 }
 
 function wrapAll(): void {
-  if (isWrapped) return;
-  isWrapped = true;
-  wrap(builtin('node:net'), 'connect');
-  wrap(builtin('node:net'), 'createConnection');
-  wrap(builtin('node:tls'), 'connect');
+  wrap(builtin('node:net'), ['connect', 'createConnection']);
+  wrap(builtin('node:tls'), ['connect']);
 }
 
-function wrap(module: object, name: string): void {
+function wrap(module: object, names: readonly string[]): void {
+  if (wrapped.has(module)) return;
+  wrapped.add(module);
   const apply = (real: () => unknown, self: unknown, args: unknown[]): unknown => {
     const [options] = args;
     if (typeof options !== 'object' || options === null) return Reflect.apply(real, self, args);
+    const isPlain = args.length === 1 && !(socketOpener in options);
+    const own = isPlain && pathRoutes.get(Reflect.get(options, 'path'))?.(afterPromiseJobs());
+    if (own) {
+      openNext = undefined;
+      return own;
+    }
     const open: Open | RealRoute | undefined =
       Reflect.get(options, socketOpener) ?? openNext ?? route?.(options);
     openNext = undefined;
@@ -110,5 +132,7 @@ function wrap(module: object, name: string): void {
     }
     return open?.(options as never, afterPromiseJobs()) ?? Reflect.apply(real, self, args);
   };
-  Reflect.set(module, name, new Proxy(Reflect.get(module, name), { apply }));
+  for (const name of names) {
+    Reflect.set(module, name, new Proxy(Reflect.get(module, name), { apply }));
+  }
 }

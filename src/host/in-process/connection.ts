@@ -81,6 +81,10 @@ export class InProcessConnection implements Connection {
 
   setKeepAlive(): void {}
 
+  get hasInput(): boolean {
+    return this.#inboxEnd > 0;
+  }
+
   /** Passes the waiting data to the handler at once. It must not be called from that handler. */
   deliver(): void {
     if (this.#inboxEnd > 0 && !this.#isPaused) this.#receive();

@@ -34,10 +34,13 @@ export class InProcessNetwork implements Network {
   readonly jobRequests = new JobRequests();
   /** Keyed by port or by path. */
   readonly #listeners = new Map<number | string, Accept>();
+  readonly #enter: Soon;
   #lastPort = portMax;
   #lastWriter: InProcessConnection | undefined;
 
-  constructor(soon: Soon) {
+  /** `enter` calls a function at once, in the server's context. */
+  constructor(soon: Soon, enter: Soon = (run) => run()) {
+    this.#enter = enter;
     this.soon = soon;
   }
 
@@ -90,7 +93,7 @@ export class InProcessNetwork implements Network {
     const last = this.#lastWriter;
     if (last === nextWriter) return;
     this.#lastWriter = nextWriter;
-    last?.peer.deliver();
+    if (last?.peer.hasInput === true) this.#enter(() => last.peer.deliver());
   }
 
   /** Returns a port that has no listener and was not returned recently. */

@@ -19,6 +19,7 @@ const resolved = Promise.resolve();
 export class RunQueue {
   readonly #nextIteration: (run: Call) => void;
   readonly #isTimeUp: () => boolean;
+  readonly #enter: (run: Call) => void;
   /** The callbacks in [head, end) are waiting. The array is reused, because truncating is slow. */
   readonly #calls: (Call | undefined)[] = [];
   #head = 0;
@@ -28,15 +29,20 @@ export class RunQueue {
   #isDue = false;
   #isWaitingForLoop = false;
 
-  /** `nextIteration` is the real `setImmediate`. */
-  constructor(nextIteration: (run: Call) => void, isTimeUp = (): boolean => false) {
+  /** `nextIteration` is the real `setImmediate`. `enter` gives the callbacks their context. */
+  constructor(
+    nextIteration: (run: Call) => void,
+    isTimeUp = (): boolean => false,
+    enter = (run: Call): void => run(),
+  ) {
+    this.#enter = enter;
     this.#nextIteration = nextIteration;
     this.#isTimeUp = isTimeUp;
   }
 
   readonly soon = (run: Call): void => {
     this.#calls[this.#end++] = run;
-    if (!this.#isDue) this.#drainSoon();
+    if (!this.#isDue) this.#enter(this.#drainSoon);
   };
 
   /**
@@ -54,10 +60,10 @@ export class RunQueue {
     this.#drainDue();
   }
 
-  #drainSoon(): void {
+  readonly #drainSoon = (): void => {
     this.#isDue = true;
     void resolved.then(this.#drainDue);
-  }
+  };
 
   readonly #drainDue = (): void => {
     if (this.#rounds === 0) this.#nextIteration(this.#iterationEnded);

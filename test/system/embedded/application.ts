@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import type { TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { bundleIfOld, shippedProgram } from '../../../scripts/bundle.ts';
@@ -17,6 +17,14 @@ const entry: string = 'starling/embedded';
 export const { open } = (await import(
   entry
 )) as typeof import('../../../src/api/embedded/index.ts');
+
+/** Runs a test with the server on its own thread, and on the application's. */
+export function testModes(
+  name: string,
+  work: (t: TestContext, inline: boolean) => Promise<void>,
+): void {
+  for (const inline of [false, true]) test(`${name} (inline: ${inline})`, (t) => work(t, inline));
+}
 
 /** Opens a database on this thread, runs one command and closes the database. */
 export async function runOnce(

@@ -10,7 +10,7 @@ import { Worker } from 'node:worker_threads';
 import type { OpenOptions } from '../../../src/api/embedded/index.ts';
 import { until } from '../../until.ts';
 import { scratchDirectory } from '../program.ts';
-import { Application, open, root, runOnce, tool } from './application.ts';
+import { Application, open, root, runOnce, testModes, tool } from './application.ts';
 
 const onUnix = { skip: process.platform === 'win32' && 'open files cannot be deleted' };
 const onLinux = { skip: process.platform !== 'linux' && 'needs Linux' };
@@ -74,9 +74,9 @@ test('short runs keep the AOF compact, and leave only plain files that git ignor
   assert(!fs.existsSync(join(project, '.gitignore')));
 });
 
-test('a large data set is compacted before close returns', async (t) => {
+testModes('a large data set is compacted before close returns', async (t, inline) => {
   const directory = scratchDirectory(t);
-  const db = await open(directory);
+  const db = await open(directory, { inline });
   for (let i = 0; i < 3; i++) await db.call('SET', 'key', Buffer.alloc(5_000_000, 'x'));
   await db.close();
   assert(!fs.existsSync(join(directory, increment)));

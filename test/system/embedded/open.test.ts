@@ -16,7 +16,7 @@ import { until } from '../../until.ts';
 import { freePort } from '../ports.ts';
 import { Client, Program, scratchDirectory, startServer } from '../program.ts';
 import { startStore } from '../s3-store.ts';
-import { open, tool } from './application.ts';
+import { open, testModes, tool } from './application.ts';
 
 const onLinux = { skip: process.platform !== 'linux' && 'needs Linux' };
 
@@ -40,9 +40,9 @@ const setups = {
 } as const;
 
 for (const [name, [path, directives]] of Object.entries(setups)) {
-  test(`unchanged clients connect, and the data persists: ${name}`, async (t) => {
+  testModes(`unchanged clients connect, and the data persists: ${name}`, async (t, inline) => {
     const directory = join(scratchDirectory(t), path);
-    await using(t, [directory, { directives }], async (_, db) => {
+    await using(t, [directory, { directives, inline }], async (_, db) => {
       for (const redis of [new Redis(db.ioredis), new Redis(db.url)]) {
         await redis.incr('count');
         await redis.quit();
@@ -80,7 +80,7 @@ test('opening twice gives the same database, also from another copy of the modul
   await closing;
 });
 
-test('mistakes are reported, and leave the directory usable', async (t) => {
+testModes('mistakes are reported, and leave the directory usable', async (t, inline) => {
   const directory = scratchDirectory(t);
   const wrong: readonly [unknown, RegExp][] = [
     [{ maxmemory: '1gb' }, /open has no option 'maxmemory'. Use directives/],
@@ -91,11 +91,11 @@ test('mistakes are reported, and leave the directory usable', async (t) => {
     [{ restoreFrom: join(directory, 'missing') }, /could not start: .*Can't restore the backup/],
   ];
   for (const [options, error] of wrong) {
-    await assert.rejects(open(directory, options as OpenOptions), error);
+    await assert.rejects(open(directory, { ...(options as OpenOptions), inline }), error);
   }
-  await using(t, [directory], (client) => client.run('SET', 'a', '1'));
+  await using(t, [directory, { inline }], (client) => client.run('SET', 'a', '1'));
   fs.writeFileSync(join(directory, 'appendonlydir/appendonly.aof.1.incr.aof'), 'garbage\r\n');
-  await assert.rejects(open(directory), /could not start: .*Bad file format/);
+  await assert.rejects(open(directory, { inline }), /could not start: .*Bad file format/);
 });
 
 test('a network file system is refused unless it is allowed', onLinux, async (t) => {
@@ -189,40 +189,51 @@ test('a backup in S3 is restored into an empty directory', async (t) => {
   }
 });
 
-test('starling-backup backs up and restores a database by its directory', async (t) => {
-  const [directory, destination] = [scratchDirectory(t), scratchDirectory(t)];
-  await using(t, [directory, { directives: { 'repl-diskless-sync-delay': 0 } }], async (client) => {
-    await client.run('SET', 'a', '1');
-    const args = ['run', '--from', directory, '--to', destination, '--name', 'shop'];
-    const backup = spawn(process.execPath, [await shippedProgram('starling-backup'), ...args]);
-    t.after(() => backup.kill('SIGKILL'));
-    const files = (): string[] => fs.readdirSync(destination, { recursive: true }) as string[];
-    await until(() => backup.exitCode !== null || files().some((name) => name.endsWith('.rdb')));
-    backup.kill('SIGTERM');
-    assert.deepEqual(await once(backup, 'exit'), [0, null]);
-    await client.run('DEL', 'a');
-    await tool('starling-backup', 'restore', destination, '--into', directory);
-    assert.equal(await client.run('GET', 'a'), '1');
-  });
-});
+testModes(
+  'starling-backup backs up and restores a database by its directory',
+  async (t, inline) => {
+    const [directory, destination] = [scratchDirectory(t), scratchDirectory(t)];
+    await using(t, [directory, { inline }], async (client) => {
+      await client.run('SET', 'a', '1');
+      const args = ['run', '--from', directory, '--to', destination, '--name', 'shop'];
+      const backup = spawn(process.execPath, [await shippedProgram('starling-backup'), ...args]);
+      t.after(() => backup.kill('SIGKILL'));
+      const files = (): string[] => fs.readdirSync(destination, { recursive: true }) as string[];
+      await until(() => backup.exitCode !== null || files().some((name) => name.endsWith('.rdb')));
+      backup.kill('SIGTERM');
+      assert.deepEqual(await once(backup, 'exit'), [0, null]);
+      await client.run('DEL', 'a');
+      await tool('starling-backup', 'restore', destination, '--into', directory);
+      assert.equal(await client.run('GET', 'a'), '1');
+    });
+  },
+);
 
-test('the directory moves between starling-server and open, but never to both', async (t) => {
-  const directory = scratchDirectory(t);
-  const rdbOnly = await startServer(t, [], { directory });
-  await (await Client.connect(t, rdbOnly.port)).run('SET', 'a', '1');
-  rdbOnly.program.signal('SIGTERM');
-  await rdbOnly.program.end();
-  const withAof = ['--appendonly', 'yes'];
-  await using(t, [directory], async (client) => {
-    assert.equal(await client.run('INCR', 'a'), '2');
-    const refused = new Program(t, ['--port', String(await freePort()), ...withAof], { directory });
-    assert.equal((await refused.end()).code, 1);
-    assert.match(refused.output, new RegExp(`in use by process ${process.pid} `));
-  });
-  const { port, program } = await startServer(t, withAof, { directory });
-  assert.equal(await (await Client.connect(t, port)).run('GET', 'a'), '2');
-  await assert.rejects(open(directory), new RegExp(`in use by process ${program.pid} `));
-});
+testModes(
+  'the directory moves between starling-server and open, but never to both',
+  async (t, inline) => {
+    const directory = scratchDirectory(t);
+    const rdbOnly = await startServer(t, [], { directory });
+    await (await Client.connect(t, rdbOnly.port)).run('SET', 'a', '1');
+    rdbOnly.program.signal('SIGTERM');
+    await rdbOnly.program.end();
+    const withAof = ['--appendonly', 'yes'];
+    await using(t, [directory, { inline }], async (client) => {
+      assert.equal(await client.run('INCR', 'a'), '2');
+      const refused = new Program(t, ['--port', String(await freePort()), ...withAof], {
+        directory,
+      });
+      assert.equal((await refused.end()).code, 1);
+      assert.match(refused.output, new RegExp(`in use by process ${process.pid} `));
+    });
+    const { port, program } = await startServer(t, withAof, { directory });
+    assert.equal(await (await Client.connect(t, port)).run('GET', 'a'), '2');
+    await assert.rejects(
+      open(directory, { inline }),
+      new RegExp(`in use by process ${program.pid} `),
+    );
+  },
+);
 
 test('close ends a script that never returns, and keeps none of its writes', async (t) => {
   const directory = scratchDirectory(t);

@@ -8,7 +8,7 @@ import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { until } from '../../until.ts';
 import { Client, scratchDirectory } from '../program.ts';
-import { Application, open, root, runOnce } from './application.ts';
+import { Application, open, root, runOnce, testModes } from './application.ts';
 
 const onUnix = { skip: process.platform === 'win32' && 'needs signals' };
 
@@ -20,17 +20,18 @@ const ends = {
   'kill -9': ["process.kill(process.pid, 'SIGKILL');", 'SIGKILL'],
 };
 
-test('acknowledged writes survive every end of the process', onUnix, async (t) => {
+testModes('acknowledged writes survive every end of the process', async (t, inline) => {
+  if (onUnix.skip) return t.skip(onUnix.skip);
   const directory = scratchDirectory(t);
   for (const [i, [name, [end, status]]] of Object.entries(ends).entries()) {
     const code = `
-      const redis = connect(await open(directory, { appendfsync: 'always' }));
+      const redis = connect(await open(directory, { appendfsync: 'always', inline: ${inline} }));
       process.stdout.write(\`\${await redis.incr('count')}\\n\`);
       ${end}`;
     assert.deepEqual(await new Application(t, directory, code).end(), [status, `${i + 1}`], name);
   }
   const code = `
-    const redis = connect(await open(directory));
+    const redis = connect(await open(directory, { inline: ${inline} }));
     console.log(await redis.incr('count'));
     process.kill(process.pid, 'SIGKILL');`;
   for (const count of ['6', '7']) {

@@ -2,7 +2,7 @@
  * Ends a run so that it leaves a complete backup and a compact AOF, however short it was. A server
  * that runs for long does both in the background.
  *
- *   the backup gets a snapshot, if it needs one ──▶ AOF rewrite, if due ──▶ shutdown
+ *   the requests that were sent ──▶ a backup snapshot, if needed ──▶ AOF rewrite, if due ──▶ shutdown
  *
  * (1) Clients are served until the shutdown, so that only the last changes delay a handover.
  */
@@ -10,6 +10,8 @@ import { smallBytesMax } from '../../../server/persistence/saving.ts';
 import type { Server } from '../../../server/server.ts';
 
 const pollMs = 2;
+/** Other processes may never pause their requests. */
+const quietMsMax = 500;
 /** How long the backup may delay the exit of the process, and `close`. */
 const exitingBackupMs = 10_000;
 const backupMsMax = 600_000;
@@ -27,6 +29,22 @@ interface Closing {
 
 /** The server exits in the end. `failed` is called before that if the backup is incomplete. */
 export function closeServer(server: Server, closing: Closing, failed: (why: string) => void): void {
+  const { engine, platform } = server;
+  // A command that is stopped between two slices would leave its client in doubt.
+  engine.scheduler.sliceUs = 0;
+  const untilUs = engine.monotonicUs() + quietMsMax * 1000;
+  let [events, quietTurns] = [-1, 0];
+  // Two iterations of the event loop without an event show that the sockets have no more input.
+  const turnEnded = (): void => {
+    quietTurns = server.metrics.events === events ? quietTurns + 1 : 0;
+    ({ events } = server.metrics);
+    if (quietTurns < 2 && engine.monotonicUs() < untilUs) platform.clock.soon(turnEnded);
+    else finishRun(server, closing, failed);
+  };
+  turnEnded();
+}
+
+function finishRun(server: Server, closing: Closing, failed: (why: string) => void): void {
   const { aof } = server;
   awaitBackup(server, closing.isExiting ? exitingBackupMs : backupMsMax, (why) => {
     if (why !== undefined) failed(`backup error: ${why}`);

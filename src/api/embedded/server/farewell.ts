@@ -17,6 +17,9 @@ export function sayFarewell(server: Server): void {
   if (loss !== undefined || (state !== 'off' && stream.length > 0)) return;
   if (engine.gates.busy !== undefined) return;
   engine.freeze();
+  // The last fsync has covered the replies that were waiting for one in the background.
+  aof.log.writer.syncsInBackground = false;
+  server.fsyncPolicy.advance();
   server.sendBeforeExit((end) => {
     for (const session of [...engine.sessions.values()]) {
       const connection = clients.connectionOf(session);

@@ -5,25 +5,31 @@
  *     Direct sockets and I/O threads bypass that, so they are not used. On the application's
  *     thread, `Resources` does the same.
  */
+
 import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import type { Connection, Listening, Network } from '../../../common/platform/network.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import { guestPlatform } from '../../../host/guest.ts';
+import type { RunQueue } from '../../../host/in-process/run-queue.ts';
 import { Resources } from '../../../host/resources.ts';
 import { trimCHeap } from '../../../platforms/node/direct/system.ts';
 import { releaseLocks } from '../../../platforms/node/locks/locks.ts';
 import { skipProbeIfTested } from '../../../platforms/node/network/socket-internals-probe.ts';
 import { guestDirectory } from '../../../platforms/node/working-directory.ts';
+import type { Server } from '../../../server/server.ts';
 import { SocketFile } from './socket-file.ts';
 
 export interface PlatformOptions {
   /** The run queue of the application's thread; undefined if the server has its own thread. */
-  readonly soon: ((run: () => void) => void) | undefined;
+  readonly queue: RunQueue | undefined;
   log(line: string): void;
   crashed(report: string): void;
   exit(code: number): void;
 }
+
+/** One slice has to finish the commands that have begun. */
+const lastSliceUs = 1_000_000;
 
 export class EmbeddedPlatform {
   readonly platform: Platform;
@@ -33,9 +39,12 @@ export class EmbeddedPlatform {
   readonly #resources: Resources | undefined;
   /** True while the server receives a request through the in-process transport. */
   #isDirect = false;
+  #isExiting = false;
+  readonly #queue: RunQueue | undefined;
 
   constructor(options: PlatformOptions) {
-    const { soon } = options;
+    const soon = options.queue?.soon;
+    this.#queue = options.queue;
     const real = guestPlatform({
       directory: guestDirectory(),
       keepsProcess: soon === undefined,
@@ -58,7 +67,8 @@ export class EmbeddedPlatform {
     // Other work that continues through `soon`, such as loading, must not starve the application.
     const clock = {
       ...real.clock,
-      soon: (run: () => void) => (this.#isDirect ? soon(run) : real.clock.soon(run)),
+      soon: (run: () => void) =>
+        this.#isDirect || this.#isExiting ? soon(run) : real.clock.soon(run),
     };
     this.#resources = new Resources();
     this.platform = this.#resources.track({ ...own, clock });
@@ -79,6 +89,20 @@ export class EmbeddedPlatform {
       finished: () => (handler.finished === undefined ? link.end() : handler.finished()),
       closed: (reason) => handler.closed(reason),
     };
+  }
+
+  /**
+   * While the process exits, runs the requests that it has sent through the in-process transport.
+   */
+  runWaitingRequests(server: Server): void {
+    const { engine } = server;
+    // A module's handler may have called `process.exit`.
+    if (this.isOver || engine.running !== undefined) return;
+    this.#isExiting = true;
+    engine.scheduler.sliceUs = lastSliceUs;
+    this.#queue?.drain();
+    if (!this.isOver) server.event(() => engine.scheduler.run());
+    this.#queue?.drain();
   }
 
   atExit(close: () => void): void {

@@ -9,7 +9,9 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
-import type { Connection } from '../../../common/platform/network.ts';
+import { Failure } from '../../../common/platform/failure.ts';
+import type { Network } from '../../../common/platform/network.ts';
+import type { RunQueue } from '../../../host/in-process/run-queue.ts';
 import { launch } from '../../../host/launch.ts';
 import { directiveArgument } from '../../../host/options/directives.ts';
 import { isInPlace } from '../../../platforms/node/locks/lock-directory.ts';
@@ -44,13 +46,13 @@ export class EmbeddedServer {
   /** The number of changes that the backup had when `beforeExit` last finished it. */
   #backedUp = -1;
 
-  /** With `soon`, the server shares the thread of the application, whose run queue that is. */
-  constructor(given: ServerStart, events: ServerEvents, soon?: (run: () => void) => void) {
+  /** With `queue`, the server shares the thread of the application. */
+  constructor(given: ServerStart, events: ServerEvents, queue?: RunQueue) {
     const { address, args, directory, modules } = given;
     this.#start = given;
     this.#events = events;
     this.#platform = new EmbeddedPlatform({
-      soon,
+      queue,
       log: (line) => events.post({ is: 'log', line: unicodeText(line) }),
       crashed: (report) => {
         this.#failure ??= byteText(report);
@@ -82,11 +84,19 @@ export class EmbeddedServer {
     return isOurs;
   }
 
-  /** Serves a connection of the in-process transport. */
-  accept(link: Connection): void {
-    const server = this.#server;
-    if (server === undefined) link.destroy();
-    else this.#platform.accept(link, () => server.clients.accept(link));
+  /** Also serves the in-process transport, until the server stops. */
+  listenInProcess(network: Network): void {
+    network.listen(
+      { path: this.#start.address, backlog: 0 },
+      (link) => {
+        const server = this.#server;
+        if (server === undefined || this.#platform.isOver) link.destroy();
+        else this.#platform.accept(link, () => server.clients.accept(link));
+      },
+      (listening) => {
+        if (!(listening instanceof Failure)) this.#platform.atExit(() => listening.close());
+      },
+    );
   }
 
   /** `copies` are in the order of the modules that the server was started with. */
@@ -109,6 +119,7 @@ export class EmbeddedServer {
   /** Ends the server without another turn of the event loop. Returns the failure, if any. */
   closeNow(): string | undefined {
     if (this.#server !== undefined && this.#isReady) {
+      this.#platform.runWaitingRequests(this.#server);
       syncNow(this.#server);
       this.#files?.removeObsolete();
     }
@@ -132,6 +143,7 @@ export class EmbeddedServer {
   #prepare(server: Server): void {
     this.#server = server;
     server.aof.acknowledgeOnlyWritten();
+    server.aof.log.writer.syncsInBackground = server.platform.host.sharing === 'heap';
     server.backups.isSole = true;
     server.refusals.began = (refusal) => {
       const { loss } = server.aof.log;

@@ -12,6 +12,7 @@ import type { Timer } from '../../../common/platform/clock.ts';
 import { failure } from '../../../common/platform/failure.ts';
 import type { Network } from '../../../common/platform/network.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
+import { keepContext } from '../../../host/in-process/contexts.ts';
 import { InProcessNetwork } from '../../../host/in-process/network.ts';
 import { slicedQueue } from '../../../host/in-process/sliced-queue.ts';
 import { InProcessSocket } from '../../../host/in-process/socket.ts';
@@ -63,7 +64,9 @@ export class MemoryTransport {
         ? this.clock.scopeTimer(delayMs, run)
         : backgroundTimer(delayMs, run);
     const to = { host: '127.0.0.1', port };
-    const socket: InProcessSocket = new InProcessSocket(this.network, to, { after, start });
+    const socket: InProcessSocket = keepContext(
+      new InProcessSocket(this.network, to, { after, start }),
+    );
     return socket.once('connect', () => socket.emit('secureConnect'));
   }
 }

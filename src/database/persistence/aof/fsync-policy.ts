@@ -1,8 +1,8 @@
 /**
  * `appendfsync always` as a policy of the commit barrier: no output leaves while the AOF has
  * changes that are not on disk. The writer normally writes and fsyncs them just before the barrier
- * opens, so output is held only if that write was postponed. With `holdAlways`, output also
- * waits for a postponed write under the other settings.
+ * opens, so output is held only if that write was postponed or the fsync runs in the background.
+ * With `holdAlways`, output also waits for a postponed write under the other settings.
  */
 import {
   type CommitBarrier,
@@ -35,24 +35,21 @@ export class FsyncPolicy implements CommitPolicy {
   }
 
   holdFor(): Hold | undefined {
-    const { stream, writer } = this.#log;
-    if (stream.length === 0 || !writer.isOpen || writer.problem !== undefined) return undefined;
+    const { writer } = this.#log;
+    if (writer.endAt <= this.#safeAt()) return undefined;
     this.hasHolds = true;
-    return new OffsetHold(writer.endAt, this.#writtenAt);
+    return new OffsetHold(writer.endAt, this.#safeAt);
   }
 
   /** Call after the writer has had a chance to write. */
   advance(): void {
     if (!this.hasHolds) return;
-    this.hasHolds = this.#log.stream.length > 0;
+    this.hasHolds = this.#log.writer.endAt > this.#log.writer.safeAt && this.#log.writer.isOpen;
     this.#barrier.advance();
   }
 
-  /** With `always`, each write is followed by its fsync at once. */
-  readonly #writtenAt = (): number => {
-    const { stream, writer } = this.#log;
-    return writer.isOpen && writer.problem === undefined
-      ? stream.takenBytes
-      : Number.POSITIVE_INFINITY;
+  readonly #safeAt = (): number => {
+    const { writer } = this.#log;
+    return writer.isOpen && writer.problem === undefined ? writer.safeAt : Number.POSITIVE_INFINITY;
   };
 }

@@ -87,6 +87,8 @@ export class LogWriter {
    * `everysec` fsync of the same file.
    */
   isStrict = false;
+  /** True if the fsync of `always` must not block the thread. Replies then wait for `safeAt`. */
+  syncsInBackground = false;
   /** Why the last blocking fsync failed, if it did. */
   unsynced: Failure | undefined;
   /**
@@ -144,6 +146,16 @@ export class LogWriter {
   /** The position up to which the AOF is on disk. */
   get syncedAt(): number {
     return this.#synced.at;
+  }
+
+  /** The position up to which changes may be acknowledged. */
+  get safeAt(): number {
+    const awaitsSync = this.syncsInBackground && this.syncsAlways && !this.#skipsSync;
+    return awaitsSync ? this.#reached.at : this.#stream.takenBytes;
+  }
+
+  get #skipsSync(): boolean {
+    return this.#skipsSyncDuringRewrite && this.#host.isSaving();
   }
 
   /** The bytes of the current file that are on disk. */
@@ -399,25 +411,22 @@ export class LogWriter {
   // Syncing.
 
   #sync(file: File): void {
-    if (this.#skipsSyncDuringRewrite && this.#host.isSaving()) return;
-    if (this.#policy === 'always') this.#syncAlways(file);
-    else if (this.#policy === 'everysec' && this.#seconds() > this.#lastSyncSeconds) {
+    if (this.#skipsSync) return;
+    if (this.#policy === 'always') {
+      if (!this.syncsInBackground) this.#syncAlways(file);
+      else if (this.pendingSyncs === 0) this.#syncInBackground(file);
+    } else if (this.#policy === 'everysec' && this.#seconds() > this.#lastSyncSeconds) {
       if (this.pendingSyncs === 0) this.#syncInBackground(file);
       this.#lastSyncSeconds = this.#seconds();
     }
   }
 
   #syncAlways(file: File): void {
-    const { exit, latency, log, monotonicUs, time } = this.#host;
+    const { latency, monotonicUs, time } = this.#host;
     const startUs = monotonicUs();
     const failed = file.datasyncNow();
     if (failed !== undefined) {
-      log(
-        'warning',
-        "Can't persist AOF for fsync error when the AOF fsync policy is 'always': " +
-          `${failed.message}. Exiting...`,
-      );
-      exit(1);
+      this.#exitUnsynced(failed);
       return;
     }
     latency.sample('aof-fsync-always', monotonicUs() - startUs, time.nowMs);
@@ -425,14 +434,30 @@ export class LogWriter {
     this.#hasSynced();
   }
 
+  #exitUnsynced({ message }: Failure): void {
+    this.#host.log(
+      'warning',
+      "Can't persist AOF for fsync error when the AOF fsync policy is 'always': " +
+        `${message}. Exiting...`,
+    );
+    this.#host.exit(1);
+  }
+
   #syncInBackground(file: File, done: () => void = () => {}): void {
     this.pendingSyncs++;
     this.#syncedBytes = this.fileBytes;
     const sync = this.#beginSync();
     file.datasync((failed) => {
+      const isAwaited = this.syncsInBackground && this.syncsAlways;
+      if (isAwaited && failed !== undefined) {
+        this.#exitUnsynced(failed);
+        return;
+      }
       this.pendingSyncs--;
       done();
       this.#endSync(sync, failed);
+      // The writes that arrived meanwhile share the next fsync.
+      if (isAwaited && this.#file !== undefined && this.#isBehindSync()) this.#sync(this.#file);
       if (failed === undefined) {
         this.recovered();
       } else {

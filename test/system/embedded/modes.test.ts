@@ -1,0 +1,134 @@
+/** Tests that an application sees the same behavior with the server on its thread or another. */
+import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { once } from 'node:events';
+import { test } from 'node:test';
+import { Worker } from 'node:worker_threads';
+import { Redis } from 'ioredis';
+import { createClient } from 'redis';
+import { scratchDirectory } from '../program.ts';
+import { Application, open, runOnce, testModes } from './application.ts';
+
+testModes(
+  'node-redis reconnects after a restart, and closes after the database',
+  async (t, inline) => {
+    const code = `import { createClient } from 'redis';
+    const db = await open(directory, { inline: ${inline} });
+    const client = await createClient(db.nodeRedis).on('error', () => {}).connect();
+    for (const sender of [() => db.call('SHUTDOWN'), () => client.sendCommand(['SHUTDOWN'])]) {
+      const ready = new Promise((done) => client.once('ready', done));
+      await sender().catch(() => {});
+      await ready;
+      console.log(await client.incr('n'));
+    }
+    await db.close();
+    await client.close();
+    console.log('closed');`;
+    const application = new Application(t, scratchDirectory(t), code);
+    assert.deepEqual(await application.end(), ['0', '1', '2', 'closed'], application.errors);
+  },
+);
+
+testModes('a listener has the async context of its own connection', async (_, inline) => {
+  const storage = new AsyncLocalStorage<string>();
+  const run = () => storage.getStore() ?? 'none';
+  const modules = inline ? [{ name: 'm', commands: { 'm.store': { access: 'read', run } } }] : [];
+  await using db = await storage.run('open', () => open(':memory:', { inline, modules }));
+  const first = storage.run('first', () => new Redis(db.ioredis));
+  const second = await storage.run('second', () => createClient(db.nodeRedis).connect());
+  const seen = Promise.all([
+    new Promise((done) => first.on('message', () => done(run()))),
+    new Promise((done) => void second.subscribe('news', () => done(run()))),
+  ]);
+  await Promise.all([first.subscribe('news'), second.ping()]);
+  await storage.run('request', async () => {
+    assert.equal(await db.call('PUBLISH', 'news', 'hello'), 2);
+    if (inline) assert.equal(await db.call('M.STORE'), 'none');
+  });
+  const stores = await seen;
+  first.disconnect();
+  second.destroy();
+  assert.deepEqual(stores, ['first', 'second']);
+});
+
+testModes('timers run between awaited commands, and during a large DEL', async (_, inline) => {
+  await using db = await open(':memory:', { inline });
+  let hasFired = false;
+  setTimeout(() => (hasFired = true));
+  let commands = 0;
+  for (; !hasFired; commands++) {
+    await db.call('INCR', 'n');
+    for (const endMs = performance.now() + 1; performance.now() < endMs; );
+  }
+  assert(commands < 20, `${commands} commands`);
+  await db.call('EVAL', "for i = 1, 3e5 do redis.call('HSET', 'large', i, i) end", 0);
+  let turns = 0;
+  let isDeleted = false;
+  const deleted = db.call('DEL', 'large').finally(() => (isDeleted = true));
+  for (; !isDeleted; turns++) await new Promise(setImmediate);
+  assert.equal(await deleted, 1);
+  assert(turns > 1, `${turns} turns`);
+});
+
+testModes('writes just before process.exit() are kept', async (t, inline) => {
+  const directory = scratchDirectory(t);
+  const writers = [
+    "db.call('INCR', 'n'); db.transaction([['INCR', 'n']]);",
+    `const redis = connect(db);
+    await redis.ping();
+    redis.set('text', 'x'.repeat(50_000));
+    for (let i = 0; i < 98; i++) redis.incr('n');`,
+  ];
+  for (const writer of writers) {
+    const code = `const db = await open(directory, { inline: ${inline} }); ${writer} process.exit(3);`;
+    const application = new Application(t, directory, code);
+    assert.deepEqual([await application.end(), application.errors], [['3'], '']);
+  }
+  assert.equal(await runOnce(directory, ['GET', 'n']), '100');
+});
+
+testModes('the options are plain data, and db.url is as fast as they are', async (_, inline) => {
+  await using db = await open(':memory:', { inline });
+  const code = `const { parentPort, workerData } = require('node:worker_threads');
+    const redis = new (require('ioredis'))(workerData);
+    redis.ping().then((reply) => parentPort.postMessage(reply)).then(() => redis.quit());`;
+  const worker = new Worker(code, { eval: true, workerData: db.ioredis });
+  assert.deepEqual(await once(worker, 'message'), ['PONG']);
+  await once(worker, 'exit');
+  for (const redis of [new Redis(db.url), new Redis(structuredClone(db.ioredis))]) {
+    assert.equal(/ fd=-1 /.test(String(await redis.client('INFO'))), inline);
+    await redis.quit();
+  }
+  for (const options of [{ url: db.url }, structuredClone(db.nodeRedis)]) {
+    const client = await createClient(options).connect();
+    assert.equal((await client.clientInfo()).fd === -1, inline);
+    await client.close();
+  }
+});
+
+test('inline, a reply of appendfsync always waits for an fsync on another thread', async (t) => {
+  const code = `import fs from 'node:fs';
+    import { syncBuiltinESMExports } from 'node:module';
+    const { fdatasync, fdatasyncSync } = fs;
+    let ask = (finish) => finish();
+    fs.fdatasyncSync = (number) => (console.log('blocked'), fdatasyncSync(number));
+    fs.fdatasync = (number, done) => ask((error) => (error ? done(error) : fdatasync(number, done)));
+    syncBuiltinESMExports();
+    const db = await open(directory, { inline: true, appendfsync: 'always' });
+    db.on('error', () => {});
+    const other = db.connection();
+    await other.call('PING');
+    for (const error of [undefined, Object.assign(new Error('EIO'), { code: 'EIO' })]) {
+      const asked = new Promise((done) => (ask = done));
+      const write = db.call('INCR', 'n').then((n) => console.log(String(n)), () => console.log('refused'));
+      const finish = await asked;
+      const read = other.call('GET', 'n').then((n) => console.log(String(n)), () => console.log('refused'));
+      for (let i = 0; i < 5; i++) await new Promise(setImmediate);
+      console.log('syncing');
+      finish(error);
+      await Promise.all([write, read]);
+    }`;
+  const application = new Application(t, scratchDirectory(t), code);
+  const lines = ['0', 'syncing', '1', '1', 'syncing', 'refused', 'refused'];
+  assert.deepEqual(await application.end(), lines, application.errors);
+});
