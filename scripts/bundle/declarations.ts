@@ -19,7 +19,7 @@ const entryDirectories = [
 ] as const;
 const output = join(root, 'dist', 'declarations');
 const partExport = /^export (?:type )?\* from '(.*)\.ts';\r?\n/gm;
-const importFromBelow = /^import .* from '\.\/.*';\r?\n/gm;
+const ownImport = /^import .* from '\.\.?\/.*';\r?\n/gm;
 let isWritten = false;
 
 /** Returns the declarations of `src/DIRECTORY/index.ts`, with those of its parts inserted. */
@@ -27,7 +27,7 @@ export function declarationsOf(directory: (typeof entryDirectories)[number]): st
   if (!isWritten) writeAll();
   isWritten = true;
   const read = (name: string): string =>
-    readFileSync(join(output, directory, `${name}.d.ts`), 'utf8').replace(importFromBelow, '');
+    readFileSync(join(output, directory, `${name}.d.ts`), 'utf8').replace(ownImport, '');
   return read('index').replace(partExport, (_, part) => read(part));
 }
 

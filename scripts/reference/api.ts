@@ -30,8 +30,11 @@ export function apiPage(): string {
       'and these functions.',
     ...moduleBlocks(dropInTypes),
     '## starling/embedded',
-    fence('js', "import { open } from 'starling/embedded';"),
-    ...moduleBlocks(declarationsOf('api/embedded')),
+    '`Bytes`, `CommandName`, `Reply` and `ReplyTo` are the same as in `starling/module`.',
+    fence('js', "import { open, ReplyError } from 'starling/embedded';"),
+    ...moduleBlocks(
+      declarationsOf('api/embedded').replace(/^export (?=type (?:Bytes|CommandName|Reply))/gm, ''),
+    ),
     '## starling/browser',
     'This entry point is experimental. See [Starling in a browser](../operations/browser.md). ' +
       '`Argument`, `Command` and `Reply` are the same as in `starling/embedded`.',

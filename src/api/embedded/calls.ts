@@ -35,10 +35,26 @@ export type Connect = (failures: number) => Promise<Stream>;
 
 export class ReplyError extends Error {
   override readonly name = 'ReplyError';
+  readonly code: string;
+  readonly command: string;
+
+  constructor(message: string, command: unknown) {
+    super(message);
+    this.code = /^[A-Z]+(?= |$)/.exec(message)?.[0] ?? 'ERR';
+    this.command = String(command).toUpperCase();
+  }
+
+  /** A process may have several copies of this class, which share their databases. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    const { code, name } = Object(value);
+    return name === 'ReplyError' && typeof code === 'string';
+  }
 }
 
 interface Pending {
   readonly request: string | Uint8Array;
+  /** The command's name, or those of the commands between MULTI and EXEC. */
+  readonly names: string | readonly unknown[];
   /** True if the command depends on an earlier WATCH or MULTI. */
   readonly isInTransaction: boolean;
   /** The number of replies before the one that counts: those to MULTI and to queued commands. */
@@ -56,6 +72,7 @@ const special = new RegExp(`${unsupported.source}|${stateful.source}`, 'i');
 /** Matches the encoded request of a command that may wait forever. */
 const blocking = /^\*\d+\s+\$\d+\s+(?:b[lrz]|wait|xread.*\nblock\r)/is;
 
+const refusedConnection = /^(?:ERR max number of clients|DENIED)/;
 const aborted = 'The transaction was aborted by a restart';
 
 /** How long `drain` waits for a command that may block forever. */
@@ -81,8 +98,8 @@ export class Calls {
   readonly #hold = setTimeout(() => {}, delayMsMax).unref();
   #stream: Stream | undefined;
   #state: 'none' | 'greeting' | 'ready' = 'none';
-  /** The replies that the greeting still awaits: whether an error in each is fatal. */
-  #greeting: boolean[] = [];
+  /** The names of the commands whose replies the greeting still awaits. */
+  #greeting: unknown[] = [];
   #failures = 0;
   #first: Pending | undefined;
   #last: Pending | undefined;
@@ -121,6 +138,7 @@ export class Calls {
       const isSpecial = special.test(name) || this.#transaction === 'lost';
       const pending = {
         request,
+        names: name,
         isInTransaction: this.#isInTransaction,
         queued: 0,
         isBinary,
@@ -137,7 +155,9 @@ export class Calls {
   /** See (5). Resolves to null if a watched key has changed. */
   async transaction(commands: unknown, isBinary: boolean): Promise<unknown> {
     if (this.#closed !== undefined) throw this.#closed;
-    const parts = [['MULTI'], ...checkedCommands(commands), ['EXEC']].map(encode);
+    const checked = checkedCommands(commands);
+    const parts = [['MULTI'], ...checked, ['EXEC']].map(encode);
+    const names = checked.map(([name]) => name);
     const request = Buffer.concat(
       parts.map((one) => (typeof one === 'string' ? Buffer.from(one) : one)),
     );
@@ -149,11 +169,33 @@ export class Calls {
     if (state === 'lost') throw new Error(aborted);
     const queued = parts.length - 1;
     const replies = await new Promise((resolve, reject) => {
-      this.#send({ request, isInTransaction, queued, isBinary, resolve, reject, next: undefined });
+      this.#send({
+        request,
+        names,
+        isInTransaction,
+        queued,
+        isBinary,
+        resolve,
+        reject,
+        next: undefined,
+      });
     });
     const failed = Array.isArray(replies) && replies.find((one) => one instanceof ReplyError);
-    if (failed) throw Object.assign(new ReplyError(failed.message), { replies });
+    if (failed) throw Object.assign(new ReplyError(failed.message, failed.command), { replies });
     return replies;
+  }
+
+  /** Sets the AUTH and SELECT with which each connection begins. */
+  beginWith(commands: readonly (readonly unknown[])[]): void {
+    for (const words of commands) this.#confirmed.set(String(words[0]).toLowerCase(), words);
+  }
+
+  /** Rejects unless the server accepts commands. A SELECT may still follow; see (6). */
+  async check(): Promise<void> {
+    await this.call(['PING'], false).catch((error: ReplyError) => {
+      if (error.code !== 'NOPERM' && error.code !== 'LOADING' && error.code !== 'BUSY') throw error;
+    });
+    this.#isUsed = false;
   }
 
   /** Opens the connection without waiting for a reply. The next call reports a failure. */
@@ -288,15 +330,15 @@ export class Calls {
       ['CLIENT', 'SETINFO', 'LIB-NAME', callsLibrary],
       this.#confirmed.get('select'),
     ].filter((words) => words !== undefined);
-    // CLIENT may be renamed or forbidden.
-    this.#greeting = commands.map(([name]) => name !== 'CLIENT');
+    this.#greeting = commands.map(([name]) => name);
     for (const words of commands) stream.write(encode(words));
   }
 
   #greeted(reply: Reply): void {
-    const isFatal = this.#greeting.shift() === true;
-    if (reply.is === 'error' && (isFatal || reply.text.startsWith('ERR max number of clients'))) {
-      this.#lose(new ReplyError(unicodeText(reply.text)));
+    const name = this.#greeting.shift();
+    // CLIENT may be renamed or forbidden.
+    if (reply.is === 'error' && (name !== 'CLIENT' || refusedConnection.test(reply.text))) {
+      this.#lose(new ReplyError(unicodeText(reply.text), name));
     } else if (this.#greeting.length === 0) {
       this.#state = 'ready';
       this.#failures = 0;
@@ -358,7 +400,17 @@ export class Calls {
   #settle(reply: Reply): void {
     const pending = this.#first;
     if (pending === undefined) return;
-    const value = toValue(reply, pending.isBinary);
+    const { isBinary, names } = pending;
+    let value: unknown;
+    if (typeof names === 'string') value = toValue(reply, isBinary, names);
+    else if (reply.is === 'array')
+      value = reply.items.map((it, i) => toValue(it, isBinary, names[i]));
+    else
+      value = toValue(
+        reply,
+        isBinary,
+        this.#queued === 0 ? 'MULTI' : (names[this.#queued - 1] ?? 'EXEC'),
+      );
     // The error of a queued command says more than the EXECABORT that follows it.
     if (value instanceof ReplyError) this.#refusal ??= value;
     if (this.#queued++ < pending.queued) return;
@@ -443,7 +495,7 @@ function bulkStart(bytes: Buffer): number {
 }
 
 /** The connection speaks RESP2, which has only these types. */
-function toValue(reply: Reply, isBinary: boolean): unknown {
+function toValue(reply: Reply, isBinary: boolean, command: unknown): unknown {
   switch (reply.is) {
     case 'bulk':
       return isBinary ? Buffer.from(reply.bytes) : decoder.decode(reply.bytes);
@@ -452,9 +504,9 @@ function toValue(reply: Reply, isBinary: boolean): unknown {
     case 'integer':
       return reply.value;
     case 'error':
-      return new ReplyError(unicodeText(reply.text));
+      return new ReplyError(unicodeText(reply.text), command);
     case 'array':
-      return reply.items.map((item) => toValue(item, isBinary));
+      return reply.items.map((item) => toValue(item, isBinary, command));
     default:
       return null;
   }

@@ -116,6 +116,8 @@ export function pathOf(path: unknown, caller: string): string {
   // A scheme has at least two letters, unlike a drive. The URL may contain a password.
   const scheme = /^(?:file:|[a-z][a-z0-9+.-]+:\/\/)/i.exec(path)?.[0];
   if (scheme === undefined) return literalPath(path);
-  const advice = /^file:/i.test(scheme) ? 'Pass new URL(…)' : 'Use a client to connect to a server';
+  const advice = /^file:/i.test(scheme)
+    ? 'Pass new URL(…)'
+    : "A server's URL begins with redis:// or rediss://";
   throw new TypeError(`${expects}, not a ${scheme} URL. ${advice}`);
 }

@@ -8,7 +8,8 @@
  * (2) A database whose data has been deleted closes for good. It neither starts again empty, nor
  *     joins another database that has the same path.
  */
-import { EventEmitter, once } from 'node:events';
+
+import { once } from 'node:events';
 import { existsSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { routePath } from '../../host/in-process/client-options.ts';
@@ -21,12 +22,13 @@ import {
   setImmediate,
   setInterval,
 } from '../../platforms/node/timers.ts';
+import { Caller } from './caller.ts';
 import type { Stream } from './calls.ts';
 import { Connections } from './connections.ts';
 import { copyData, layoutOf, makeCopy } from './copy.ts';
 import { DataDirectory, ignoreInGit, makePrivate, pathOf } from './data-directory.ts';
 import { DrainingSocket } from './draining-socket.ts';
-import type { Argument, Command, Connection, Database } from './index.ts';
+import type { Database } from './index.ts';
 import type { FromServer } from './messages.ts';
 import { LatestModules } from './modules.ts';
 import { changedFilesWarning, Demand } from './owner-options.ts';
@@ -45,11 +47,8 @@ const renewalMs = 3_600_000;
 const aliasCheckMs = 1000;
 const reconnectMs = 5;
 
-export class OpenDatabase extends EventEmitter implements Database {
+export class OpenDatabase extends Caller implements Database {
   readonly directory: string;
-  /** The calls of `open` that `await using` has not ended. */
-  users = 1;
-  isClosing = false;
   readonly #directory: DataDirectory;
   readonly #settings: Settings;
   readonly #modules: LatestModules;
@@ -59,7 +58,7 @@ export class OpenDatabase extends EventEmitter implements Database {
   readonly #closing = new AbortController();
   readonly #renewal: NodeJS.Timeout;
   readonly #demand: Demand;
-  readonly #connections: Connections;
+  protected readonly connections: Connections;
   readonly #endRoute: (() => void) | undefined;
   readonly #offProcessEnd: () => void;
   #role: Role | undefined;
@@ -84,7 +83,7 @@ export class OpenDatabase extends EventEmitter implements Database {
     this.#address = socketAddress(directory);
     this.#directory = new DataDirectory(directory, settings);
     this.#demand = new Demand(settings.policy);
-    this.#connections = new Connections((failures) => this.#connect(failures), settings.password);
+    this.connections = new Connections((failures) => this.#connect(failures), settings.password);
     this.#endRoute = settings.isInline
       ? routePath(this.#address, (start) => this.#role?.server?.connect?.(start))
       : undefined;
@@ -125,35 +124,12 @@ export class OpenDatabase extends EventEmitter implements Database {
     return this.#directory.isReplaced || (aof !== undefined && !existsSync(aof));
   }
 
-  declare listeners: Database['listeners'];
-  declare rawListeners: Database['rawListeners'];
-
-  call<Result>(...words: [string, ...Argument[]]): Promise<Result> {
-    return this.#connections.shared.call(words, false) as Promise<Result>;
-  }
-
-  callBuffer<Result>(...words: [string, ...Argument[]]): Promise<Result> {
-    return this.#connections.shared.call(words, true) as Promise<Result>;
-  }
-
-  transaction<Result>(commands: readonly Command[]): Promise<Result> {
-    return this.#connections.shared.transaction(commands, false) as Promise<Result>;
-  }
-
-  transactionBuffer<Result>(commands: readonly Command[]): Promise<Result> {
-    return this.#connections.shared.transaction(commands, true) as Promise<Result>;
-  }
-
-  connection(): Connection {
-    return this.#connections.open();
-  }
-
   async copy(destination: string | URL): Promise<void> {
     const { directory } = this;
     const { isMemory, password } = this.#settings;
     await makeCopy(pathOf(destination, 'copy'), async (copy) => {
-      await this.#connections.shared.settled();
-      const layout = await this.#connections.borrow(layoutOf);
+      await this.connections.shared.settled();
+      const layout = await this.connections.borrow(layoutOf);
       const snapshot = () => snapshotOf(this.#address, password);
       await copyData({ ...layout, directory, isMemory, snapshot }, copy);
       if (this.isDeleted) throw this.#deletion;
@@ -208,14 +184,10 @@ export class OpenDatabase extends EventEmitter implements Database {
 
   async close(): Promise<void> {
     this.isClosing = true;
-    await this.#connections.drain();
+    await this.connections.drain();
     this.#stop(new Error('The database is closed'));
     const error = await held(this.#finished);
     if (error !== undefined) throw error;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    if (--this.users <= 0) await this.close();
   }
 
   /** Closes a database whose data has been deleted. */
@@ -239,7 +211,7 @@ export class OpenDatabase extends EventEmitter implements Database {
   /** Later calls reject with `why`. */
   #stop(why: Error): void {
     this.isClosing = true;
-    this.#connections.close(why);
+    this.connections.close(why);
     this.#closing.abort();
     clearInterval(this.#renewal);
   }
@@ -254,7 +226,7 @@ export class OpenDatabase extends EventEmitter implements Database {
 
   /** Events and warnings are no longer delivered, so a failure goes to standard error. */
   #exit(): void {
-    this.#connections.flush();
+    this.connections.flush();
     const why = this.#endRoleNow?.();
     if (why !== undefined && !this.isDeleted) {
       attemptVoid(() => writeSync(2, `The database in ${this.directory} failed: ${why}\n`));
@@ -270,7 +242,7 @@ export class OpenDatabase extends EventEmitter implements Database {
 
   /** A call just before `process.exit` has no time to connect. */
   async #connectEarly(): Promise<void> {
-    if (!this.#settings.isTool) await this.#connections.shared.connect();
+    if (!this.#settings.isTool) await this.connections.shared.connect();
   }
 
   /** Waits for a takeover, during which no server listens. */

@@ -10,9 +10,14 @@
  * (1) The only effects on the process are a listener for its exit, which closes open databases, and
  *     with `inline` a hook in `net.connect`. There are no signal handlers, V8 flags or standard
  *     output.
- * (2) This file's declarations are shipped as they are, so they must not refer to other files.
+ * (2) This file's declarations are shipped as they are, so they must not refer to other files,
+ *     except those that it exports whole.
  */
+import type { Bytes, CommandName, Reply, ReplyTo } from '../../common/module-api/replies.ts';
+import { ReplyError as CallError } from './calls.ts';
 import { openDatabase } from './open-databases.ts';
+
+export type * from '../../common/module-api/replies.ts';
 
 /**
  * Give every process the same options. Those of the process that owns the data apply, but the
@@ -56,8 +61,8 @@ export interface OpenOptions {
   /** Whether the open database keeps the process alive. The default is true only with `port`. */
   readonly keepsProcess?: boolean;
   /**
-   * How long to wait for another process that owns the data to load it and reply. The default is
-   * 60000.
+   * How long to wait for another process that owns the data to load it and reply, or for a
+   * server to come back. The default is 60000.
    */
   readonly timeoutMs?: number;
   /**
@@ -91,8 +96,33 @@ export type Argument = string | number | bigint | Uint8Array;
 /** The name of a command, followed by its arguments. */
 export type Command = readonly Argument[];
 
-/** A reply. An integer is a bigint only if a number cannot hold it. Errors occur only in arrays. */
-export type Reply<Text = string> = Text | string | number | bigint | null | Error | Reply<Text>[];
+/**
+ * The signatures of `call` and `callBuffer`. `Text` is the type of bulk strings. The replies to
+ * common commands have exact types. For another, state the type: `call<string[]>('SORT', key)`.
+ */
+export interface Call<Text> {
+  <const Name, const Args extends readonly Argument[]>(
+    command: Name & CommandName,
+    ...args: Args | Argument[]
+  ): Promise<ReplyTo<Name & CommandName, Args, Text>>;
+  <Result = Reply<Text>, _ extends readonly Argument[] = []>(
+    command: string,
+    ...args: Argument[]
+  ): Promise<Result>;
+}
+
+/** An error reply of the server. */
+export interface ReplyError extends Error {
+  /** The first word of the message, such as `WRONGTYPE`. */
+  readonly code: string;
+  /** The name of the command that has failed, in upper case. */
+  readonly command: string;
+  /** The reply to each command of a transaction that has run. */
+  readonly replies?: Reply[];
+}
+
+/** For `error instanceof ReplyError`. */
+export const ReplyError: abstract new (...args: never[]) => ReplyError = CallError;
 
 /** The rest of Node's `EventEmitter`, declared here so that Node's types are not required. */
 export interface Emitter {
@@ -121,8 +151,8 @@ export interface Emitter {
 
 /** A private connection, for WATCH and blocking commands. Its calls work as the database's do. */
 export interface Connection {
-  call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
-  callBuffer<Result = Reply<Uint8Array>>(command: string, ...args: Argument[]): Promise<Result>;
+  call: Call<string>;
+  callBuffer: Call<Bytes>;
   /** Returns null, and runs nothing, if a watched key has changed. */
   transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result | null>;
   transactionBuffer<Result = Reply<Uint8Array>[]>(
@@ -137,14 +167,29 @@ export interface Connection {
 }
 
 export interface Database extends Emitter {
-  /** The absolute path of the data directory. */
+  /** The absolute path of the data directory. It throws if the database is a server's. */
   readonly directory: string;
-  /** A `unix://` URL for ioredis, BullMQ and node-redis 6, which needs any password separately. */
+  /**
+   * The server's URL, or a `unix://` URL for ioredis, BullMQ and node-redis 6, which needs any
+   * password separately.
+   */
   readonly url: string;
-  /** Options for `new Redis()` of ioredis, and for `connection` in BullMQ. */
-  readonly ioredis: { path: string; password?: string };
+  /** Options for `new Redis()` of ioredis, and for BullMQ. A server's `path` is empty. */
+  readonly ioredis: {
+    path: string;
+    host?: string;
+    port?: number;
+    db?: number;
+    username?: string;
+    password?: string;
+    tls?: { servername?: string };
+  };
   /** Options for `createClient()` of node-redis. */
-  readonly nodeRedis: { socket: { path: string; tls: false }; password?: string };
+  readonly nodeRedis: {
+    url?: string;
+    socket?: { path: string; tls: false } | { tls: true; servername?: string };
+    password?: string;
+  };
   /** True while the server runs in this process. */
   readonly isOwner: boolean;
   on<Name extends keyof DatabaseEvents>(name: Name, listener: DatabaseEvents[Name]): this;
@@ -155,9 +200,9 @@ export interface Database extends Emitter {
    * one connection, so MULTI, WATCH and a SELECT after the first commands reject. Use `transaction`
    * or `connection` for these, and `connection` for blocking commands.
    */
-  call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
+  call: Call<string>;
   /** Like `call`, but returns bulk strings as Buffers. */
-  callBuffer<Result = Reply<Uint8Array>>(command: string, ...args: Argument[]): Promise<Result>;
+  callBuffer: Call<Bytes>;
   /**
    * Runs commands atomically, as in `transaction([['DECR', 'a'], ['INCR', 'b']])`, and returns
    * their replies. An error reply rejects. If the other commands ran, the error has all the
@@ -186,7 +231,7 @@ export interface Database extends Emitter {
  * Opens the database in a directory, which is created if necessary. The first process to open it
  * runs the server on a thread, and other processes connect to that server. Opening a directory that
  * is already open in this process returns the same object. `':memory:'` opens a new, private
- * database that keeps nothing.
+ * database that keeps nothing. A `redis://` or `rediss://` URL connects to that server instead.
  */
 export function open(
   directory: string | URL,

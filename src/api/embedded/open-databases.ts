@@ -1,7 +1,7 @@
 /**
- * The databases that are open in this thread, by directory. Hot reloading evaluates this module
- * again, so the table is kept where every copy of the module finds it: in a hidden property of a
- * built-in class, which leaves `globalThis` and `process` unchanged.
+ * The databases that are open in this thread, by directory or URL. Hot reloading evaluates this
+ * module again, so the table is kept where every copy of the module finds it: in a hidden property
+ * of a built-in class, which leaves `globalThis` and `process` unchanged.
  */
 
 import { resolve } from 'node:path';
@@ -14,7 +14,8 @@ import { pathOf, prepareDirectory, temporaryDirectory } from './data-directory.t
 import { OpenDatabase } from './database.ts';
 import type { Database } from './index.ts';
 import { declarationsOf } from './modules.ts';
-import { type Settings, settingsOf } from './settings.ts';
+import { isServerUrl, needsDirectory, RemoteDatabase } from './remote-database.ts';
+import { isOption, type Settings, settingsOf } from './settings.ts';
 
 interface Entry {
   readonly settings: Settings;
@@ -25,12 +26,17 @@ interface Entry {
 /** The number in the name must change whenever `Entry` does. */
 const tableKey = Symbol.for('starling.databases.7');
 
-function table(): Map<string, Entry> {
-  if (!(tableKey in Worker)) Object.defineProperty(Worker, tableKey, { value: new Map() });
-  return Reflect.get(Worker, tableKey);
+const serversKey = Symbol.for('starling.servers.1');
+/** `inline` only asks for speed, so an application need not drop it when it moves to a server. */
+const serverOptions = new Set(['inline', 'keepsProcess', 'timeoutMs']);
+
+function table<Value = Entry>(key = tableKey as symbol): Map<string, Value> {
+  if (!(key in Worker)) Object.defineProperty(Worker, key, { value: new Map() });
+  return Reflect.get(Worker, key);
 }
 
 export async function openDatabase(path: string | URL, options: object): Promise<Database> {
+  if (isServerUrl(path)) return openServer(String(path), options);
   const isMemory = path === ':memory:';
   const given = pathOf(path, 'open');
   const settings = settingsOf(options, isMemory);
@@ -74,4 +80,22 @@ export async function openDatabase(path: string | URL, options: object): Promise
   const database = await known.opened;
   if (hasOptions) known.database.updateModules(settings.modules);
   return database;
+}
+
+function openServer(url: string, options: object): Promise<Database> {
+  for (const [name, value] of Object.entries(options ?? {})) {
+    const isGiven = value !== undefined && value !== null && isOption(name);
+    if (isGiven && !serverOptions.has(name)) throw needsDirectory(`The option ${name}`);
+  }
+  const settings = settingsOf(options, false);
+  const entries = table<{ database: RemoteDatabase; opened: Promise<Database> }>(serversKey);
+  const known = entries.get(url);
+  if (known !== undefined && !known.database.isClosing) {
+    known.database.users++;
+    return known.opened;
+  }
+  const database = new RemoteDatabase(url, settings);
+  const opened = database.start().then(() => database);
+  entries.set(url, { database, opened });
+  return opened;
 }

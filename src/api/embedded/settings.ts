@@ -68,6 +68,10 @@ const table: OptionTable<OpenOptions> = {
   instead: { log: "db.on('log', …)", durability: 'appendfsync' },
 };
 
+export function isOption(name: string): boolean {
+  return Object.hasOwn(table.rows, name);
+}
+
 /** Directives that `open` sets itself, or that would break the handover between processes. */
 const reserved = new Set(['dir', 'unixsocket', 'unixsocketperm', 'appendonly', 'cluster-enabled']);
 

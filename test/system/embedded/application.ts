@@ -14,7 +14,7 @@ export const root = fileURLToPath(new URL('../../../..', import.meta.url));
 
 await bundleIfOld();
 const entry: string = 'starling/embedded';
-export const { open } = (await import(
+export const { open, ReplyError } = (await import(
   entry
 )) as typeof import('../../../src/api/embedded/index.ts');
 

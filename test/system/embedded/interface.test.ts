@@ -104,8 +104,14 @@ test("':memory:' opens a private database that leaves no file", async () => {
   assert(![first.directory, second.directory, ':memory:'].some((path) => fs.existsSync(path)));
 });
 
-test('a URL string is refused', async () => {
-  for (const url of ['redis://user:secret@localhost', 'file:///tmp/data', 'file:data']) {
+test('a URL string that names no server is refused', async () => {
+  for (const url of [
+    'http://user:secret@localhost',
+    'redis://:secret@a:b',
+    'redis://:secret@a/b',
+    'file:///tmp/data',
+    'file:data',
+  ]) {
     await assert.rejects(
       open(url),
       ({ message }: Error) => /URL/.test(message) && !/secret/.test(message),
