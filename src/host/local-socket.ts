@@ -78,14 +78,6 @@ export function removeAlias(directory: string): void {
   quietly(() => fs.unlinkSync(linkAlias(home)));
 }
 
-/** Makes the address lead to an owner of an earlier release, which does not follow (3). */
-export function linkEarlierSocket(directory: string): void {
-  const home = join(directory, privateName);
-  const [inside, outside] = [join(home, 'socket'), outsideAddress(home, 'socket')];
-  if (outside === undefined || !fs.existsSync(inside)) return;
-  quietly(() => fs.symlinkSync(inside, outside));
-}
-
 /** See (3). The directory does not depend on TMPDIR, because all processes must agree on it. */
 function outsideAddress(home: string, name: SocketName): string | undefined {
   if (process.platform !== 'darwin') return undefined;

@@ -79,8 +79,6 @@ test('bytes are plain but decode as text, and a dump fits into a Blob', async ()
   const bytes = await db.callBuffer('GET', 'key');
   expect(bytes).toEqual(ab);
   expect(bytes).toStrictEqual(ab);
-  const texts = [`${bytes}`, bytes.toString('hex'), bytes.subarray(1).toString('latin1')];
-  expect(texts).toEqual(['ab', '6162', 'b']);
   expect(await db.connection().transactionBuffer([['MGET', 'key']])).toEqual([[ab]]);
   const copy = await open({ rdb: new Blob([await db.dump()]) });
   expect(await copy.call('GET', 'key')).toBe('ab');

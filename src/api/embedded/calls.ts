@@ -14,11 +14,13 @@
  * (6) On a shared connection, no command changes what another caller's commands do. MULTI and WATCH
  *     are refused, and SELECT and AUTH are accepted only before the first other command.
  */
+
 import type { EventEmitter } from 'node:events';
 import { unicodeText } from '../../common/base/byte-text.ts';
 import { delayMsMax } from '../../common/platform/clock.ts';
 import type { Reply } from '../../common/resp/reply.ts';
 import { ReplyParser } from '../../common/resp/reply-parser.ts';
+import { starlingVersion } from '../../database/engine/version.ts';
 import { clearTimeout, setTimeout } from '../../platforms/node/timers.ts';
 import { callsLibrary } from './messages.ts';
 
@@ -328,6 +330,7 @@ export class Calls {
     const commands = [
       this.#confirmed.get('auth'),
       ['CLIENT', 'SETINFO', 'LIB-NAME', callsLibrary],
+      ['CLIENT', 'SETINFO', 'LIB-VER', starlingVersion],
       this.#confirmed.get('select'),
     ].filter((words) => words !== undefined);
     this.#greeting = commands.map(([name]) => name);

@@ -8,13 +8,17 @@
  *     that may be paused. A follower cannot open if it asked for a backup that the owner lacks.
  * (4) Earlier releases saved an RDB file, which other programs may copy or load. A directory that
  *     has such a file keeps the server's default save points, so that it does not go stale.
+ * (5) A process follows an owner of the previous release or a later one. It learns the release from
+ *     the record, or else from the server.
  */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { Failure } from '../../common/platform/failure.ts';
 import { holderText, type Lock, lockedCode } from '../../common/platform/locks.ts';
+import { starlingVersion } from '../../database/engine/version.ts';
 import { privateName } from '../../host/local-socket.ts';
 import { directiveArgument } from '../../host/options/directives.ts';
 import { clearTimeout, setTimeout } from '../../platforms/node/timers.ts';
@@ -28,6 +32,8 @@ import type { Settings } from './settings.ts';
 
 interface OwnerRecord {
   readonly holder: string;
+  /** Absent in the records of 0.8.0. */
+  readonly release: string;
   /** True for a tool, which stops its server when an application opens the directory. */
   readonly yields: boolean;
   /** True if the server has its own thread, and so replies while its application is blocked. */
@@ -36,12 +42,14 @@ interface OwnerRecord {
   readonly directives: Readonly<Record<string, string>>;
   /** The names of the modules that were passed as objects. */
   readonly modules: readonly string[];
-  /** The versions of those modules, in the same order. Release 0.7.0 does not record them. */
+  /** The versions of those modules, in the same order. */
   readonly versions: readonly Versions[];
   /** A hash of each file that `loadmodule` names, by its path. */
   readonly moduleFiles: Readonly<Record<string, string>>;
 }
 
+/** See (5). */
+const oldestRelease = '0.8.0';
 const recordName = 'owner.json';
 const policies = ['no', 'everysec', 'always'];
 const demandName = /^(everysec|always)-[0-9a-f]+\.lock$/;
@@ -102,6 +110,7 @@ export async function ownerArguments(candidate: Candidate): Promise<readonly str
   if (isAsked) delete directives['no-appendfsync-on-rewrite'];
   const record: OwnerRecord = {
     holder: holderText(process.pid, hostname(), lockDetail),
+    release: starlingVersion,
     yields: settings.isTool,
     threaded: !settings.isInline,
     directives: Object.fromEntries(
@@ -154,13 +163,14 @@ export async function agreeWithOwner(
   const { directory, receive, settings } = candidate;
   const { backupTo, directives, policy } = settings;
   const record = recordOf(directory.path);
-  // Earlier releases write no record.
-  const theirs = record?.holder === holder ? record.directives : undefined;
+  // The records of 0.8.0 are the first that have `versions`.
+  const isKnown = record?.holder === holder && record.versions !== undefined;
+  const theirs = isKnown ? record.directives : undefined;
   const owned = `${directory.path} is owned by ${holder}`;
   const isMet = (one: string): boolean =>
     theirs?.appendfsync === directiveArgument('appendfsync', one) && !isStricter(policy, one);
   const skips = policy === 'always' && theirs?.['no-appendfsync-on-rewrite'] !== undefined;
-  const isSynced = theirs === undefined ? policy !== 'always' : policies.some(isMet) && !skips;
+  const isSynced = policies.some(isMet) && !skips;
   const isBackedUp = backupTo === '' || theirs?.['backup-to'] === directives['backup-to'];
   const ignored = settings.given.filter(
     (name) =>
@@ -177,7 +187,10 @@ export async function agreeWithOwner(
   if (theirs !== undefined && isBackedUp) warnOfOtherCode(candidate, record ?? {}, owned);
   if (isSynced && isBackedUp) return undefined;
   try {
-    const has = await withOwner(candidate, settings.password, (calls) => raise(calls, policy));
+    const has = await withOwner(candidate, settings.password, async (calls) => {
+      return (isKnown ? undefined : await tooOld(calls, owned)) ?? raise(calls, policy);
+    });
+    if (has instanceof Error) return has;
     if (backupTo === '' || has === backupTo) return undefined;
     return new Error(
       `${owned}, which does not back up to ${backupTo}. Stop that process, or give it the same ` +
@@ -219,6 +232,17 @@ export function changedFilesWarning(
   return (
     `${changed.join(', ')} has changed, but the database in ${directory} runs the earlier code ` +
     `until you restart its owner, ${record?.holder}`
+  );
+}
+
+/** See (5). */
+async function tooOld(calls: Calls, owned: string): Promise<Error | undefined> {
+  const info = String(await calls.call(['INFO', 'server'], false));
+  const release = /^starling_version:(\S+)/m.exec(info)?.[1] ?? '0';
+  if (release.localeCompare(oldestRelease, 'en', { numeric: true }) >= 0) return undefined;
+  return new Error(
+    `${owned}, which runs Starling ${release}. Stop that process, or upgrade through ` +
+      `${oldestRelease} first`,
   );
 }
 

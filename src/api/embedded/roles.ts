@@ -16,7 +16,7 @@ import { connect } from 'node:net';
 import { unicodeText } from '../../common/base/byte-text.ts';
 import { Failure } from '../../common/platform/failure.ts';
 import { type Lock, lockedCode } from '../../common/platform/locks.ts';
-import { linkEarlierSocket, removeSockets, socketAddress } from '../../host/local-socket.ts';
+import { removeSockets, socketAddress } from '../../host/local-socket.ts';
 import {
   clearInterval,
   clearTimeout,
@@ -85,7 +85,6 @@ export async function takeRole(candidate: Candidate): Promise<Role> {
           'ms. It may be paused, blocked, still loading the data, or on another machine',
       );
     }
-    linkEarlierSocket(path);
     await pause(pollMs, closing);
   }
 }

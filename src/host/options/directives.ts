@@ -28,8 +28,7 @@ export function directiveArgument(name: string, value: unknown): string {
   const values = Array.isArray(value) ? value : [value];
   if (values.length === 0) throw new TypeError(`directives: ${name} has no value`);
   if (lower === 'loadmodule' && values.some((each) => isModuleFile(String(each)))) {
-    // Each file needs a line of its own. The capital hides the argument from the tools of 0.5.0,
-    // which replay the `--loadmodule` that an embedded database has recorded.
+    // Each file needs a line of its own. Processes that share a database compare this text.
     const lines = values.map((path) => `loadModule ${quote(byteText(pathOf(String(path))))}`);
     return `--${lines.join('\n')}`;
   }

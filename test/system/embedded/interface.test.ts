@@ -1,8 +1,10 @@
 /** Tests `call`, `':memory:'`, `inline`, `await using`, the options of followers, and the tool. */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Queue, Worker } from 'bullmq';
@@ -204,4 +206,27 @@ test('without a code cache in the package, the first start saves one elsewhere',
   assert.deepEqual(await new Application(t, copy, code).end(), ['0', 'undefined', 'undefined']);
   assert.deepEqual(await new Application(t, copy, code).end(), ['0', 'false', 'false']);
   assert.deepEqual([fs.readdirSync(caches).length, fs.readdirSync(copy)], [2, names]);
+});
+
+test('an owner before 0.8.0 is refused, and one whose record is missing is asked', async (t) => {
+  const directory = scratchDirectory(t);
+  await new Application(t, directory, 'await open(directory); console.log(1); stay();').line();
+  const path = join(directory, '.starling/owner.json');
+  const { release, versions: _, ...earlier } = JSON.parse(fs.readFileSync(path, 'utf8'));
+  assert.match(String(await runOnce(directory, ['INFO'])), new RegExp(`_version:${release}\r`));
+  fs.writeFileSync(path, JSON.stringify(earlier));
+  assert.equal(await runOnce(directory, ['PING']), 'PONG');
+  if (process.platform === 'win32') return;
+  // This server takes the place of the owner's, and replies to every command as INFO of 0.7.0 does.
+  const socket = join(directory, '.starling/socket');
+  fs.unlinkSync(socket);
+  const old = createServer((client) => {
+    client.on('error', () => {});
+    client.on('data', (data) => {
+      const count = String(data).match(/^\*/gm)?.length ?? 0;
+      client.write('$22\r\nstarling_version:0.7.0\r\n'.repeat(count));
+    });
+  }).listen(socket);
+  t.after(() => old.close());
+  await assert.rejects(open(directory), /runs Starling 0\.7\.0.* upgrade through 0\.8\.0/);
 });
