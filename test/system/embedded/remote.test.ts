@@ -18,7 +18,8 @@ test("a server's URL gives the same methods, and survives a restart", async () =
   const redis = new Redis(db.ioredis);
   const client = await createClient(db.nodeRedis).connect();
   assert.deepEqual([await redis.incr('n'), await client.incr('n')], [2, 3]);
-  await Promise.all([redis.quit(), client.close(), server.kill()]);
+  await Promise.all([redis.quit(), client.close()]);
+  await server.kill();
   const waiting = db.call('INCR', 'n');
   await server.restart();
   assert.equal(await waiting, 4);
