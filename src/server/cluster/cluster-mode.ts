@@ -127,6 +127,10 @@ export class ClusterMode implements ClusterService {
     });
   }
 
+  get isDown(): boolean {
+    return this.#redirects.isDown;
+  }
+
   /** Installs the engine's hooks for redirection, slot ownership and cluster-wide Pub/Sub. */
   #installHooks(): void {
     const { engine } = this.#server;

@@ -277,7 +277,6 @@ export class Cluster {
   #header(mark: number): Header {
     const { manual, myself, roles, settings } = this;
     const { head } = myself;
-    const isPaused = myself.isPrimary && manual.isRunning;
     return {
       port: settings.hasTls ? settings.tlsPort : settings.port,
       otherPort: settings.hasTls ? settings.port : settings.tlsPort,
@@ -293,7 +292,7 @@ export class Cluster {
       flags: myself.flags | nodeFlags.extensions | nodeFlags.lightHeader,
       candidacy: this.election.candidacy,
       state: this.health.isOk ? 0 : 1,
-      marks: mark | (isPaused ? marks.paused : 0) | marks.extended,
+      marks: mark | (manual.isRunning ? marks.paused : 0) | marks.extended,
     };
   }
 }

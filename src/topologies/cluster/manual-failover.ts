@@ -7,7 +7,9 @@
  *
  * FORCE skips the handshake with the primary. TAKEOVER also skips the election.
  *
- * (1) Both sides time out after `manualFailoverMs`, and writes resume.
+ * (1) Both sides time out after `manualFailoverMs`. By then the replica may have won, and be unable
+ *     to say so because its disk is slow. The primary therefore resumes writes only when the
+ *     replica has given up, which it shows by no longer marking its own packets as paused.
  * (2) The primary can pause at offset 0, so an unknown offset is stored as undefined rather than 0.
  * (3) The first packet that is marked as paused might be left over from an earlier pause, after
  *     which the primary accepted more writes. The replica therefore tracks the highest offset in
@@ -15,12 +17,17 @@
  *     already requested votes.
  * (4) Equal offsets mean equal data only while the replication link is up. A primary that has never
  *     had a replica can be at offset 0 with any amount of data, and so is a new, empty replica.
+ * (5) If the replica is marked as failed instead, the primary takes a new config epoch, which
+ *     overrules any win. If only the primary cannot reach the replica, it resumes after
+ *     `silenceTimeouts` node timeouts, in which the other nodes would have reported a win.
  */
+import { type Header, marks } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
 import type { BusLink, ClusterNode } from './node.ts';
 
-/** Upper bound on the primary's write pause, in multiples of the failover timeout. */
+/** Upper bound on the primary's write pause, in multiples of the time for which it may wait. */
 const pauseTimeouts = 2;
+const silenceTimeouts = 2;
 
 export type FailoverForm = 'plain' | 'force' | 'takeover';
 
@@ -101,14 +108,28 @@ export class ManualFailover {
     this.reset();
     this.#untilMs = cluster.nowMs + cluster.settings.manualFailoverMs;
     this.#successor = by;
-    cluster.effect({ do: 'pause', forMs: cluster.settings.manualFailoverMs * pauseTimeouts });
+    const waitMs = cluster.settings.manualFailoverMs + this.#silenceMsMax;
+    cluster.effect({ do: 'pause', forMs: waitMs * pauseTimeouts });
     cluster.log('notice', `Manual failover requested by replica ${by.shown}.`);
     cluster.note('manual-failover', by, `offset=${cluster.dataState.offset}`);
     cluster.gossip.sendHeartbeat(link, 'ping');
   }
 
+  get #silenceMsMax(): number {
+    return silenceTimeouts * this.#cluster.settings.nodeTimeoutMs;
+  }
+
+  /** Called for every packet. */
+  heard(sender: ClusterNode, header: Header): void {
+    const { myself, nowMs } = this.#cluster;
+    const isPaused = (header.marks & marks.paused) !== 0;
+    if (header.primary === '') {
+      if (isPaused && sender === myself.primary) this.#primaryPaused(header.offset);
+    } else if (!isPaused && sender === this.#successor && nowMs > this.#untilMs) this.#timeOut();
+  }
+
   /** Records the offset at which our primary has paused writes. */
-  primaryPaused(offset: number): void {
+  #primaryPaused(offset: number): void {
     if (!this.isRunning || this.#isForced || offset <= (this.#primaryOffset ?? -1)) return;
     this.#primaryOffset = offset;
     this.#mayStart = false;
@@ -123,8 +144,8 @@ export class ManualFailover {
     const cluster = this.#cluster;
     if (!this.isRunning) return;
     if (cluster.nowMs > this.#untilMs) {
-      cluster.log('warning', 'Manual failover timed out.');
-      this.reset();
+      if (this.#successor === undefined) this.#timeOut();
+      else this.#awaitOutcome(this.#successor);
       return;
     }
     const { isLinkUp, offset } = cluster.dataState;
@@ -132,5 +153,18 @@ export class ManualFailover {
     const words = 'All master replication stream processed, manual failover can start.';
     cluster.log('notice', words);
     this.#start();
+  }
+
+  /** See (5). */
+  #awaitOutcome(successor: ClusterNode): void {
+    const cluster = this.#cluster;
+    const isOverruled = successor.hasFailed && cluster.health.isOk;
+    if (isOverruled && cluster.bumpEpoch()) cluster.gossip.announce();
+    if (isOverruled || cluster.nowMs > this.#untilMs + this.#silenceMsMax) this.#timeOut();
+  }
+
+  #timeOut(): void {
+    this.#cluster.log('warning', 'Manual failover timed out.');
+    this.reset();
   }
 }

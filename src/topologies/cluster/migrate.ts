@@ -45,8 +45,8 @@ export interface MigrationHost {
   /** Whether connections to targets use TLS. */
   readonly isTls: boolean;
   /**
-   * Whether transferred keys can be deleted at this moment: 'later' while writes are paused or a
-   * script runs, and 'never' on a replica.
+   * Whether transferred keys can be deleted at this moment: 'later' while writes are paused, a
+   * script runs or the cluster is down, and 'never' on a replica.
    */
   readonly mayDeleteKeys: 'yes' | 'later' | 'never';
   /** Set while the server leads a Raft group. */
@@ -95,6 +95,8 @@ const retryMs = 20;
 const writtenError =
   'ERR A key was modified during the transfer, and remains on this server. ' +
   'Repeat MIGRATE with REPLACE';
+const demotedError =
+  'READONLY This server became a replica during the transfer, so the keys remain on its master';
 const late = new Set(['timed out waiting for a reply', 'connection timed out']);
 
 export function migrateFamily(migration: () => Migration): CommandDefinition[] {
@@ -307,8 +309,9 @@ class Move {
       return;
     }
     if (transfer !== undefined) engine.moving.end(transfer);
-    const mayDelete = transfer !== undefined && mayDeleteKeys === 'yes';
-    const kept = mayDelete && !this.#removeArrived(transfer) ? writtenError : undefined;
+    let kept: string | undefined;
+    if (transfer !== undefined && mayDeleteKeys === 'never') kept = demotedError;
+    else if (transfer !== undefined && !this.#removeArrived(transfer)) kept = writtenError;
     const isLost = this.#unanswered > 0;
     const lost = isLost ? lossError(cached) : undefined;
     const refused =

@@ -63,6 +63,12 @@ export class Operator {
     const cluster = this.#cluster;
     const { members, myself, slotMigrations, slots } = cluster;
     if (order.to === 'stable') {
+      if (this.#wouldStrandKeys(slot)) {
+        return (
+          `ERR Can't stop importing hash slot ${slot} while I hold keys for it. Finish the ` +
+          "migration, or move the keys back to the slot's owner"
+        );
+      }
       slots.close(slot);
       cluster.changed();
       cluster.openSlots.announce();
@@ -89,6 +95,14 @@ export class Operator {
     cluster.changed();
     cluster.openSlots.announce();
     return undefined;
+  }
+
+  /** Clients reach the keys of another node's slot only while this node imports it. */
+  #wouldStrandKeys(slot: number): boolean {
+    const { dataState, myself, slots } = this.#cluster;
+    const owner = slots.owners[slot] ?? myself;
+    const isImporting = myself.isPrimary && owner !== myself && slots.importingFrom.has(slot);
+    return isImporting && dataState.keysInSlot(slot) > 0;
   }
 
   /** SETSLOT NODE: assigns the slot and ends its migration, if any. */

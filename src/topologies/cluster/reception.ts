@@ -20,7 +20,6 @@ import {
   type HeartbeatType,
   isHeartbeat,
   type LightPacket,
-  marks,
   type Packet,
   type Update,
 } from './bus/packet.ts';
@@ -109,8 +108,7 @@ export class Reception {
     sender.offset = header.offset;
     this.#detectImplementation(sender, header);
     cluster.voter.heard(sender, header);
-    const isPaused = (header.marks & marks.paused) !== 0;
-    if (isPaused && cluster.myself.primary === sender) cluster.manual.primaryPaused(header.offset);
+    cluster.manual.heard(sender, header);
   }
 
   /**

@@ -251,8 +251,13 @@ export class Redirects {
     return kept;
   }
 
+  /** True if the cluster is down, or another node may have taken our slots unnoticed. */
+  get isDown(): boolean {
+    return !this.#cluster.health.isOk || this.#settings.wasSuspended;
+  }
+
   #refusalWhenDown(session: Session, command: Command): string | undefined {
-    if (this.#cluster.health.isOk && !this.#settings.wasSuspended) return undefined;
+    if (!this.isDown) return undefined;
     const { publishesWhenDown, readsWhenDown } = this.#settings;
     if (publishesToShard(session, command)) return publishesWhenDown ? undefined : down;
     if (!readsWhenDown) return down;

@@ -203,9 +203,10 @@ export function movePrimary(state: State, primary: Primary, address: Address): v
     return { address, losses };
   });
   const lossesAt = (at: Address) => servers.find((each) => isSameAddress(each.address, at))?.losses;
-  const replicas = [...primary.replicas.values()].map((replica) => replica.address);
-  const others = replicas.filter((each) => !isSameAddress(each, address));
-  if (!isSameAddress(from, address)) others.push(from);
+  const former = { address: from, adoptUntilMs: Number.POSITIVE_INFINITY };
+  const others = [...primary.replicas.values(), former].filter(
+    (each) => !isSameAddress(each.address, address),
+  );
   resetPrimary(state, primary, true);
   primary.address = address;
   primary.losses = lossesAt(address);
@@ -214,10 +215,11 @@ export function movePrimary(state: State, primary: Primary, address: Address): v
   primary.infoMs = 0;
   primary.isStarling = false;
   for (const other of others) {
-    const replica = addReplica(state, primary, other);
+    const replica = addReplica(state, primary, other.address);
     if (replica === undefined) continue;
-    replica.wasJustPrimary = other === from;
-    replica.losses = lossesAt(other);
+    replica.wasJustPrimary = other === former;
+    replica.adoptUntilMs = other.adoptUntilMs;
+    replica.losses = lossesAt(other.address);
     state.event('notice', '+slave', replica);
   }
 }

@@ -8,6 +8,9 @@
  * (2) A server that lists the known primary as its replica is not demoted until the known primary
  *     has confirmed its role again. Otherwise the two servers could end up replicating from each
  *     other.
+ * (3) A replica that joined just before a failover may be unknown, and still follow the former
+ *     primary. We look for it there until that server has been in sync for a while. A replica that
+ *     is attached to it later forms a deliberate chain.
  */
 
 import { asciiLower } from '../../common/base/ascii.ts';
@@ -23,6 +26,8 @@ import { groupHasKeys, type Primary, type Replica } from './watched.ts';
 
 /** The size limit for a cached INFO reply. Even a large reply is normally tens of kilobytes. */
 const infoBytesMax = 1024 * 1024;
+/** The time of (3), in INFO periods. */
+const adoptionPeriods = 3;
 
 export function takeInfo(state: State, about: Primary | Replica, text: string): void {
   const report = readInfo(text);
@@ -148,8 +153,8 @@ function meetReplicas(state: State, primary: Primary, { replicas }: Report): voi
   for (const { host, port } of replicas) {
     if (!isHost(host) || !isPort(port) || port === 0) continue;
     const address = state.addressOf(host, port);
-    const isKnown = [...primary.replicas.values()].some((replica) =>
-      state.isAt(replica.address, host, port),
+    const isKnown = [primary, ...primary.replicas.values()].some((server) =>
+      state.isAt(server.address, host, port),
     );
     // An unresolved address is retried with the next INFO.
     if (address === undefined || address.ip === '' || isKnown) continue;
@@ -158,8 +163,18 @@ function meetReplicas(state: State, primary: Primary, { replicas }: Report): voi
   }
 }
 
+/** See (3). */
+function adoptReplicas(state: State, former: Replica, report: Report): void {
+  const { nowMs, periods } = state;
+  if (nowMs >= former.adoptUntilMs) return;
+  meetReplicas(state, former.primary, report);
+  if (report.isLinkUp !== true) return;
+  former.adoptUntilMs = Math.min(former.adoptUntilMs, nowMs + adoptionPeriods * periods.infoMs);
+}
+
 function noteReplica(state: State, replica: Replica, report: Report): void {
   replica.isRaftMember = report.isRaftMember;
+  adoptReplicas(state, replica, report);
   if (report.role !== 'slave') return;
   const host = report.primaryHost ?? replica.primaryHost;
   const port = report.primaryPort ?? replica.primaryPort;

@@ -238,6 +238,8 @@ export class Replica extends DataServer {
   isAnnounced = true;
   /** It was the primary, and has not replied to INFO since the switch. */
   wasJustPrimary = false;
+  /** Until when this former primary's own replicas count as members of the group (reports.ts). */
+  adoptUntilMs = 0;
   /**
    * This server reports the primary role and lists `primary` as its replica. This server is not
    * demoted until `primary` has replied to INFO again.

@@ -67,3 +67,42 @@ for (const [outcome, waitMs, expected] of [
     assert.match(answer, expected);
   });
 }
+
+for (const [outcome, hangMs, isPromoted] of [
+  ['waits for a winner whose disk is slow', 7000, true],
+  ['overrules a winner whose disk hangs', 40_000, false],
+] as const) {
+  test(`after a manual failover has timed out, the primary ${outcome}`, () => {
+    const cluster = new TestCluster(1, 0, ['--cluster-node-timeout', '15000']);
+    const [primary, voter, , replica] = cluster.members;
+    const epoch = voter.cluster?.currentEpoch;
+    const client = cluster.patientClient();
+    client.ask(replica.machine.address, ['CLUSTER', 'FAILOVER'], () => {});
+    cluster.until(() => voter.cluster?.currentEpoch !== epoch);
+    replica.machine.disk.stalledUntilUs = cluster.world.nowUs + hangMs * 1000;
+    cluster.advance(5500);
+    assert.equal(isPrimary(replica), true);
+    let answer = '';
+    client.ask(primary.machine.address, ['SET', firstShardKey, 'kept'], (reply) => {
+      answer = textOf(reply);
+    });
+    cluster.advance(hangMs);
+    cluster.settle();
+    assert.match(answer, isPromoted ? /^MOVED/ : /^OK/);
+    assert.equal(isPrimary(replica), isPromoted);
+    if (!isPromoted) assert.equal(cluster.ask(primary, 'GET', firstShardKey), 'kept');
+  });
+}
+
+test('writes resume at the timeout if the replica has given up', () => {
+  const cluster = new TestCluster(1, 0, ['--cluster-node-timeout', '15000']);
+  const [primary, second, third, replica] = cluster.members;
+  for (const { machine } of [second, third]) machine.pause();
+  cluster.ask(replica, 'CLUSTER', 'FAILOVER');
+  cluster.advance(100);
+  let answer = '';
+  cluster.patientClient().ask(primary.machine.address, ['SET', firstShardKey, 'v'], (reply) => {
+    answer = textOf(reply);
+  });
+  assert.equal(Math.round(cluster.until(() => answer === 'OK') / 1000), 5);
+});

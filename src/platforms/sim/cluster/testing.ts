@@ -39,6 +39,11 @@ export class TestCluster {
     return text ?? '';
   }
 
+  /** Returns a client that waits for a minute, which is longer than any pause. */
+  patientClient(): RequestClient {
+    return new RequestClient(this.#operator, { connectMsMax: 3000, replyMsMax: 60_000 });
+  }
+
   /** Runs until all running nodes agree on the cluster's state and every replica is connected. */
   settle(): void {
     const observer = new ClusterObserver(this.members);

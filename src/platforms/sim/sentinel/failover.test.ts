@@ -491,3 +491,28 @@ test('Sentinels that use host names follow servers to new addresses', () => {
   );
   assert.match(group.sentinels[1].reportedPrimary(), /^10\.0\.1\./);
 });
+
+for (const joins of ['before', 'long after'] as const) {
+  test(`a replica that joins a primary ${joins} its failover belongs to the group or a chain`, () => {
+    const group = new Group(1);
+    const [old, successor, late] = group.servers;
+    late.machine.stop();
+    group.advance(12_000);
+    if (joins === 'before') {
+      late.boot();
+      group.until(() => late.server?.replication.link?.state === 'connected');
+    }
+    const knowsAll = (): boolean => group.sentinels.some((each) => group.knowsAll(each));
+    assert.equal(knowsAll(), false);
+    old.machine.stop();
+    group.until(() => successor.isPrimary);
+    group.advance(60_000);
+    old.boot();
+    group.advance(60_000);
+    if (joins === 'long after') late.boot();
+    group.advance(30_000);
+    const isAdopted = joins === 'before';
+    assert.equal(late.follows, (isAdopted ? successor : old).machine.address);
+    assert.equal(knowsAll(), isAdopted);
+  });
+}

@@ -148,6 +148,26 @@ test('a failover that is aborted is repeated while the replicas still wait', () 
   assert.deepEqual(keysOf(group), [2, 2, 2]);
 });
 
+for (const choice of ['failover', 'follow'] as const) {
+  test(`the replicas keep their data while the Sentinels cannot fail over (then ${choice})`, () => {
+    const group = groupOf(5, 'empty');
+    const [old, ...replicas] = group.servers;
+    for (const replica of replicas) send(group, replica, 'ACL', 'SETUSER', 'default', '-slaveof');
+    restart(group, old);
+    group.advance(90_000);
+    send(group, old, 'SET', 'refused', '1');
+    assert.deepEqual(keysOf(group), [0, 2, 2]);
+    const words =
+      choice === 'follow'
+        ? ['CONFIG', 'SET', 'replica-on-rollback', 'follow']
+        : ['ACL', 'SETUSER', 'default', '+slaveof'];
+    for (const replica of replicas) send(group, replica, ...words);
+    group.advance(30_000);
+    send(group, group.primary, 'SET', 'accepted', '1');
+    assert.deepEqual(keysOf(group), choice === 'follow' ? [1, 1, 1] : [3, 3, 3]);
+  });
+}
+
 test('a primary that is demoted and promoted without a sync no longer counts as restarted', () => {
   const group = groupOf(5, 'empty');
   const [old] = group.servers;

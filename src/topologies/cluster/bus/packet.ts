@@ -92,7 +92,7 @@ export type Update = RecordOf<typeof updateFields>;
 
 /** Message flags: the bits of the header field `marks`. */
 export const marks = {
-  /** The sender is a primary that has paused writes, so its offset is final. */
+  /** The sender is in a manual failover. A primary has paused writes, so its offset is final. */
   paused: 1,
   /** Requests a vote even though the primary has not failed. */
   forced: 2,

@@ -49,7 +49,7 @@ const retryJitterMs = 250;
 const unansweredMs = 2000;
 /** The longest backoff if there are no voters of (4). */
 const backoffMsMax = 4000;
-/** A rolled-back primary refuses writes, and can be replaced for only a minute; see (5). */
+/** A rolled-back primary refuses writes until it is replaced; see (5). */
 const rollbackRetryMs = 5000;
 
 interface Round {

@@ -23,7 +23,9 @@ const retiredSeconds = 600;
 const resubscribeSeconds = 5;
 
 const explanations: Readonly<Record<Verdict['response'], string>> = {
-  failover: 'This replica keeps its data while it waits for a failover.',
+  failover:
+    'This replica keeps its data while it waits for a failover. If none follows, promote it, or ' +
+    'set replica-on-rollback to follow to accept the loss.',
   refused:
     'This replica keeps its data and does not sync. Promote the most advanced replica, or set ' +
     'replica-on-rollback to follow to accept the loss.',

@@ -53,6 +53,8 @@ const crashed = { claim: 'unplaced', policy: 'refuse' } as const;
 const found = { ...semiSync, earlier: { seconds: 70, awaitsFailover: false } };
 const justRefused = { ...semiSync, earlier: { seconds: 1, awaitsFailover: false } };
 const justAsked = { earlier: { seconds: 1, awaitsFailover: true } };
+const stillAsking = { askedSeconds: 1, earlier: { seconds: 70, awaitsFailover: true } };
+const old = { startup_data_seconds: 70 };
 
 const cases: readonly (readonly [string, Fields, Partial<RollbackCase>, string])[] = [
   ['loaded nothing', empty, {}, 'rollback failover'],
@@ -76,6 +78,8 @@ const cases: readonly (readonly [string, Fields, Partial<RollbackCase>, string])
   ['has saved and restarted again', from(successor, 450), found, 'rollback refused'],
   ['has saved a restore and restarted', from(successor, 450), justRefused, 'rollback refused'],
   ['restarts while it is being replaced', from(successor, 450), justAsked, 'rollback failover'],
+  ['has refused writes for long', { ...empty, ...old }, stillAsking, 'rollback failover'],
+  ['has gone on writing for long', { ...written, ...old }, stillAsking, 'rollback follow'],
   ['is an empty Redis', redis, {}, 'rollback failover'],
   ['is a Redis with an AOF', { ...redis, aof_enabled: 1, db0: 'keys=1' }, semiSync, 'doubt follow'],
 ];

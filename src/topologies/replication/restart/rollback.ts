@@ -17,7 +17,7 @@ import type { LastWrite } from '../position/data-position.ts';
 /** Why a replica keeps its data: it is waiting for a failover, or for an operator. */
 export type RollbackState = 'failover' | 'refused';
 
-/** How long after its restart a rolled-back primary can be replaced automatically. */
+/** How long after a primary's restart a replica can begin to ask for a failover. */
 export const failoverWindowSeconds = 60;
 /** The time that replicas and Sentinels get to reconnect after the primary's restart. */
 const reconnectSeconds = 10;
@@ -134,7 +134,10 @@ function mayDisplace(facts: RollbackCase): boolean {
   // A second restart starts no failover: the files that the primary saved may hold a restore.
   if (!isRolledBack(facts) && earlier?.awaitsFailover !== true) return false;
   const seconds = isRolledBack(facts) ? startup.seconds : (earlier?.seconds ?? 0);
-  if (seconds >= failoverWindowSeconds) return false;
+  // The primary refuses writes while it is asked, so the replica's data stays the best.
+  const isStillBest =
+    isRolledBack(facts) && askedSeconds < reconnectSeconds && !startup.hasNewWrites;
+  if (seconds >= failoverWindowSeconds && !isStillBest) return false;
   if (failover === 'expected' && Math.min(seconds, askedSeconds) >= reconnectSeconds) return false;
   if (!startup.hasNewWrites || earlier?.awaitsFailover === true) return true;
   return claim === 'live' && seconds < reconnectSeconds;

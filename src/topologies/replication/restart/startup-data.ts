@@ -186,7 +186,7 @@ export class StartupData {
   #wasAskedWithin(extraUs: number): boolean {
     if (this.#requestsUs.size === 0 || this.#replication.isReplica) return false;
     const untilUs = Math.max(...this.#requestsUs.values()) + requestUs + extraUs;
-    return this.#nowUs < untilUs && this.seconds < failoverWindowSeconds;
+    return this.#nowUs < untilUs;
   }
 
   /** True if a replica has reported a rollback, or a failover has followed the restart closely. */
