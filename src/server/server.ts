@@ -110,7 +110,7 @@ export class Server extends Runtime {
       event: (work) => this.event(work),
     });
     this.aof = new ServerAof(this);
-    this.fsyncPolicy = new FsyncPolicy(this.aof.log, this.barrier, config);
+    this.fsyncPolicy = new FsyncPolicy(this.aof.log, this.barrier);
     this.memory = new MemoryWatch(engine, platform.host);
     this.memoryPressure = new MemoryPressure(this);
     this.memoryReturn = new MemoryReturn(engine, platform.host, () => this.forgetRequests());

@@ -325,14 +325,15 @@ export class Shutdown {
 
   #exit(how: ShutdownKind): void {
     const { aof, log, platform, replication } = this.#server;
-    const hasAofFailed = aof.log.state === 'on' && aof.log.writer.problem !== undefined;
+    const { hasFailed } = aof;
+    const hasAofFailed = hasFailed && aof.log.state === 'on';
     replication.ownFiles.exiting(hasAofFailed && how !== 'nosave' ? 'aof-failed' : how);
     replication.ledger.exiting();
     this.#removePidFile();
     this.#closeListeners();
     aof.log.lock.release();
     log.write('warning', 'Redis is now ready to exit, bye bye...');
-    platform.host.exit(0);
+    platform.host.exit(hasFailed ? 1 : 0);
   }
 
   #stay(): void {

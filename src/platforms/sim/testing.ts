@@ -29,6 +29,8 @@ export class SimServer {
   /** The platform of the current run. */
   platform: Platform | undefined;
   configFile: string | undefined;
+  /** Called at each start, before the data is loaded. */
+  prepared: (server: Server) => void = () => {};
   readonly #clientPlatform: Platform;
   /** The server, once it accepts clients. */
   server: Server | undefined;
@@ -51,6 +53,7 @@ export class SimServer {
       platform,
       args: [...file, '--bind', '0.0.0.0', '--protected-mode', 'no', '--save', '', ...args],
       reportError: (text) => platform.log.write(text),
+      prepared: this.prepared,
       started: (server) => {
         this.server = server;
       },

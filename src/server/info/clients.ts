@@ -13,6 +13,7 @@ const pauseReasons: Readonly<Record<PauseReason, string>> = {
   shutdown: 'shutdown_in_progress',
   failover: 'failover_in_progress',
   restart: 'waiting_for_replicas',
+  aof: 'waiting_for_aof',
   snapshot: 'raft_snapshot_late',
 };
 

@@ -1,5 +1,11 @@
 /**
  * Connects the append-only file (AOF) and AOF rewriting to the server. Turns the AOF on and off.
+ *
+ * (1) An AOF exists only once its first base is complete. Until then a primary pauses writes, if
+ *     the AOF was in use before a full sync or `appendfsync` is `always`. Otherwise the operator
+ *     has just enabled it on a server whose clients never had one, and they are not interrupted.
+ * (2) While the first base cannot be written, a primary refuses writes.
+ * (3) Neither applies to a replica, which acknowledges no write to a client.
  */
 
 import { Failure } from '../../common/platform/failure.ts';
@@ -9,11 +15,13 @@ import { type SwitchedLog, switchOff, switchOn } from '../../database/persistenc
 import { writeFully } from '../../database/persistence/directory/publish.ts';
 import type { ByteSink } from '../../database/persistence/rdb/byte-sink.ts';
 import { RdbWriter } from '../../database/persistence/rdb/rdb-writer.ts';
+import { lackOfMemory } from '../../database/persistence/snapshot-jobs.ts';
 import type { Server } from '../server.ts';
 import { SnapshotBases } from './bases.ts';
 import { rdbFormat } from './rdb-format.ts';
 
 const restartDelayUs = 5_000_000;
+const uncreated = 'the first rewrite has failed. Check the server logs';
 
 export class ServerAof {
   readonly log: AppendOnlyLog;
@@ -24,13 +32,17 @@ export class ServerAof {
   readonly #switched: SwitchedLog;
   /** When to try again, after `restart` has failed. */
   #restartAtUs: number | undefined;
+  /** True if the AOF was last turned on by `restart`, and not by CONFIG SET. */
+  #isRestarted = false;
+  #hasProblem = false;
 
   constructor(server: Server) {
     this.#server = server;
-    const host = rewriteHostOf(server, () => this.#problemChanged());
+    const host = rewriteHostOf(server, () => this.#guardWrites());
     this.log = new AppendOnlyLog(host);
     this.rewrite = new LogRewrite(host, this.log);
     this.#switched = { log: this.log, rewrite: this.rewrite, host };
+    server.config.onApply(['appendfsync'], () => void this.#guardWrites());
   }
 
   /**
@@ -47,13 +59,22 @@ export class ServerAof {
     return this.log.state === 'off' ? 0 : this.log.stream.bytes.length;
   }
 
-  /**
-   * Makes every acknowledged write survive the end of the process. By default, as in Redis, a reply
-   * is also sent if the write to the AOF was postponed or has failed.
-   */
-  acknowledgeOnlyWritten(): void {
-    this.log.writer.isStrict = true;
-    this.#server.fsyncPolicy.holdAlways();
+  /** True if the files may lack changes because of a disk error. */
+  get hasFailed(): boolean {
+    const { state, writer } = this.log;
+    if (state === 'off') return false;
+    return (writer.problem ?? writer.unsynced) !== undefined || writer.isDoubtful || this.#isStuck;
+  }
+
+  /** See (2). A lack of memory ends when the writes do. */
+  get #isStuck(): boolean {
+    const { failure } = this.rewrite;
+    return this.#isMissing && failure !== undefined && failure.message !== lackOfMemory;
+  }
+
+  get #isMissing(): boolean {
+    const isDue = this.log.state === 'starting' || this.#restartAtUs !== undefined;
+    return isDue && !this.#server.replication.isReplica;
   }
 
   tick(): void {
@@ -62,31 +83,39 @@ export class ServerAof {
     this.log.tick();
     this.rewrite.tick();
     this.#unlockIfUnused();
+    this.#guardWrites();
   }
 
   #unlockIfUnused(): void {
     if (this.log.state !== 'off' || this.rewrite.isRunning) return;
     if (this.#server.config.bool('appendonly')) return;
-    const wasLost = this.log.loss !== undefined;
     this.log.release();
-    if (wasLost) this.#problemChanged();
   }
 
   /** Applies CONFIG SET appendonly. Returns an error message on failure. */
   applyConfig(): string | undefined {
-    const { config, engine } = this.#server;
-    const isWanted = config.bool('appendonly');
-    if (!isWanted && this.whyRequired !== undefined) return this.whyRequired;
-    const { state } = this.log;
-    if (!isWanted && state !== 'off' && this.log.isOurs()) this.#server.dataFiles.forgetSwitch();
-    if (!isWanted) this.#end();
-    this.#unlockIfUnused();
-    if (!isWanted || state !== 'off') return undefined;
+    const error = this.#server.config.bool('appendonly') ? this.#enable() : this.#disable();
+    this.#guardWrites();
+    return error;
+  }
+
+  #enable(): string | undefined {
+    if (this.log.state !== 'off') return undefined;
     const refusal = this.log.lock.takeNow();
     if (refusal !== undefined) return `Unable to turn on AOF. ${refusal.message}.`;
-    const isInTransaction = engine.running?.deniesBlocking === true;
+    this.#isRestarted = false;
+    const isInTransaction = this.#server.engine.running?.deniesBlocking === true;
     if (switchOn(this.#switched, isInTransaction) === undefined) return undefined;
     return 'Unable to turn on AOF. Check server logs.';
+  }
+
+  #disable(): string | undefined {
+    if (this.whyRequired !== undefined) return this.whyRequired;
+    const wasWritten = this.log.state !== 'off' && this.log.isOurs();
+    this.#end();
+    if (wasWritten) this.#server.dataFiles.aofDisabled();
+    this.#unlockIfUnused();
+    return undefined;
   }
 
   /** Stops the AOF and the backup's change log, because the data set is about to be replaced. */
@@ -99,31 +128,44 @@ export class ServerAof {
     this.#restartAtUs = undefined;
     if (this.log.state === 'off') return;
     switchOff(this.#switched);
-    this.#problemChanged();
+    this.#guardWrites();
   }
 
-  /** Restarts the AOF, if enabled, after the new data set has been loaded. */
+  /** Restarts the AOF, if enabled, after a new data set has been loaded or after a promotion. */
   restart(): void {
     const { config, engine } = this.#server;
     const isDue = config.bool('appendonly') && this.log.state === 'off';
+    // The writes that have outrun the earlier attempts will wait from now on.
+    if (this.log.state === 'starting') this.rewrite.failuresInARow = 0;
+    this.#isRestarted ||= isDue;
     const hasFailed = isDue && switchOn(this.#switched, false) !== undefined;
     this.#restartAtUs = hasFailed ? engine.monotonicUs() + restartDelayUs : undefined;
+    this.#guardWrites();
   }
 
   /**
-   * Refuses write commands while the AOF has an error. A disabled AOF never causes a refusal, even
-   * if its last write failed or an fsync failed after the AOF was turned off.
+   * Pauses or refuses write commands while the AOF cannot take them. A disabled AOF never causes a
+   * refusal, even if its last write failed or an fsync failed after the AOF was turned off.
    */
-  #problemChanged(): void {
+  #guardWrites(): void {
+    const { engine, fsyncPolicy, refusals } = this.#server;
     const { loss, state, writer } = this.log;
-    const problem = state === 'off' ? undefined : writer.problem?.message;
-    const isFirst = this.#server.engine.writeRefusal === undefined && problem !== undefined;
-    if (writer.isStrict && isFirst && this.log.stream.length > 0) dropReplies(this.#server);
-    this.#server.refusals.cannotAppend(loss ?? problem);
+    const problem = loss ?? (state === 'off' ? undefined : writer.problem?.message);
+    if (problem !== undefined && !this.#hasProblem) {
+      fsyncPolicy.dropReplies(engine.sessions.values());
+    }
+    this.#hasProblem = problem !== undefined;
+    const refusal = problem ?? (this.#isStuck ? uncreated : undefined);
+    refusals.cannotAppend(refusal);
+    const isPromised = this.#isRestarted || writer.syncsAlways;
+    const pauses = this.#isMissing && isPromised && refusal === undefined;
+    if (pauses === engine.pause.isActiveFor('aof', engine.keyspace.nowMs)) return;
+    if (pauses) engine.beginPause('aof', 'write', Number.MAX_SAFE_INTEGER);
+    else engine.unpause('aof');
   }
 }
 
-function rewriteHostOf(server: Server, problemChanged: () => void): RewriteHost {
+function rewriteHostOf(server: Server, guardWrites: () => void): RewriteHost {
   const { config, engine, loading, platform } = server;
   const { clock, host } = platform;
   const { disk } = server.directory;
@@ -138,11 +180,9 @@ function rewriteHostOf(server: Server, problemChanged: () => void): RewriteHost 
     feed,
     loading,
     locks: platform.locks,
-    problemChanged,
-    lost(hadChanges) {
-      problemChanged();
-      if (hadChanges) dropReplies(server);
-    },
+    problemChanged: guardWrites,
+    lost: guardWrites,
+    manifestWritten: () => server.replication.ownFiles.aofWritten(),
     latency: engine.latency,
     monotonicUs: engine.monotonicUs,
     pid: host.pid,
@@ -161,16 +201,12 @@ function rewriteHostOf(server: Server, problemChanged: () => void): RewriteHost 
       if (flushDelayUs > 0) host.stall(flushDelayUs);
     },
     keepsOldLog: () => server.dataFiles.keepsAof && config.integer('previous-data-copies') > 0,
-    replaced: (old) => server.dataFiles.aofReplaced(old),
+    replaced(old) {
+      server.dataFiles.aofReplaced(old);
+      guardWrites();
+    },
     writeEmptyBase: (path) => writeEmptyBase(server, path),
   };
-}
-
-/** Disconnects the clients whose pending replies might acknowledge an unwritten change. */
-function dropReplies({ engine }: Server): void {
-  for (const { carrier, heldOutput, reply } of [...engine.sessions.values()]) {
-    if (reply.length + (heldOutput?.length ?? 0) > 0) carrier.close('now');
-  }
 }
 
 /** Writes the empty base file of a new AOF. */

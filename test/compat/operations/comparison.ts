@@ -153,6 +153,7 @@ export class Comparison {
         `writes were refused for ${Math.round(onStarling.refusedMs)} ms without a failover`,
       );
     }
+    await finish(this.#alignAofs());
     for (const { machine } of new Set(unsaved)) {
       await this.#onBoth(({ deployment }) => deployment.order(deployment.servers[machine], 'SAVE'));
     }
@@ -189,6 +190,8 @@ export class Comparison {
       notes.otherFile = { difference: 'aof', data };
       const choosesRdb = copy !== undefined || unsaved.has(server) || notes.wasAofConfigured;
       if (server === primary && !choosesRdb) this.#promised = data;
+    } else if (!server.hasAof && aof !== undefined && snapshot === undefined && notes.isAofOn) {
+      notes.otherFile = { difference: 'aof', data: lastData.get(server) ?? notes.data };
     }
     notes.startedWithAof = server.hasAof;
     notes.wasAofConfigured = server.hasAof;
@@ -232,6 +235,17 @@ export class Comparison {
     }
     await finish(this.#alignRedis(theirs, ours)).catch(giveUp);
     return running.filter((it) => it !== primary || primary !== counterpart);
+  }
+
+  /** Turns off an AOF that Starling has kept on because it loaded it, whereas Redis ignored it. */
+  *#alignAofs(): Task {
+    for (const server of this.#starling.running) {
+      const isOn = ({ info }: Instance): boolean => info.get('aof_enabled') === '1';
+      const counterpart = this.#redis.servers[server.machine];
+      if (server.hasAof || !isOn(server) || !counterpart.isUp || isOn(counterpart)) continue;
+      yield* this.#starling.order(server, 'CONFIG', 'SET', 'appendonly', 'no');
+      yield* settle(this.#starling);
+    }
   }
 
   *#alignRedis(theirs: DataSet, ours: DataSet): Task {

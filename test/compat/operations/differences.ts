@@ -5,7 +5,7 @@ export const differences = {
   withheld: 'Under Sentinel, the primary is down and its only replica has restarted empty',
   snapshot:
     'A server starts with `appendonly yes`, and its AOF is missing or older than `dump.rdb`',
-  aof: 'A server restarts with `appendonly no` after CONFIG SET had enabled the AOF',
+  aof: 'A server starts with `appendonly no`, and has only an AOF, or one that CONFIG SET enabled',
 };
 
 export type Difference = keyof typeof differences;

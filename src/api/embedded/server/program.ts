@@ -142,7 +142,7 @@ export class EmbeddedServer {
 
   #prepare(server: Server): void {
     this.#server = server;
-    server.aof.acknowledgeOnlyWritten();
+    server.aof.log.writer.isStrict = true;
     server.aof.log.writer.syncsInBackground = server.platform.host.sharing === 'heap';
     server.backups.isSole = true;
     server.refusals.began = (refusal) => {
@@ -195,8 +195,8 @@ export class EmbeddedServer {
     if (this.#platform.isOver) return undefined;
     const { aof, backups } = this.#server ?? {};
     const problem = aof?.log.writer.problem?.message ?? aof?.log.writer.unsynced?.message;
-    if (code !== 0) this.#failure ??= 'it was closed while it was loading';
-    else if (problem !== undefined) this.#failure = `AOF error: ${problem}`;
+    if (problem !== undefined) this.#failure ??= `AOF error: ${problem}`;
+    else if (code !== 0) this.#failure ??= 'it was closed while it was loading';
     else if (this.#isReady) this.#files?.record();
     if (code === 0 && problem === undefined && this.#isReady) sayFarewell(this.#server as Server);
     if (backups?.unsent !== undefined) this.#failure ??= `backup error: ${backups.unsent}`;

@@ -70,8 +70,7 @@ export const pauseGate: Gate = {
     const { context, pause, waits } = engine;
     // PUBLISH on a replica is not propagated, so a write pause lets it run. If PUBLISH had to wait
     // during a failover, Sentinels would mark the server as down. The same holds after a restart.
-    const mayPublish =
-      engine.role?.primary !== undefined || pause.strongest(context.nowMs)?.reason === 'restart';
+    const mayPublish = engine.role?.primary !== undefined || ownReasonOf(engine) === 'restart';
     const propagating = command.group === 'pubsub' && mayPublish ? write : write | mayReplicate;
     const propagates = (flagsWithin(engine, session, command) & propagating) !== 0;
     if (session.isMonitor || !pause.delays(context.nowMs, propagates)) return undefined;
@@ -81,12 +80,20 @@ export const pauseGate: Gate = {
 };
 
 function reasonOf(
-  { context: { nowMs }, pause, waits }: Pick<Engine, 'context' | 'pause' | 'waits'>,
+  engine: Pick<Engine, 'context' | 'pause' | 'waits'>,
   session: Session,
 ): WaitReason {
-  if (!pause.isLikeRedis(nowMs))
-    return pause.isActiveFor('snapshot', nowMs) ? 'raftSnapshot' : 'restart';
+  const { pause, waits } = engine;
+  const ownReason = ownReasonOf(engine);
+  if (ownReason !== undefined) return ownReason;
   return waits.arrivals.ticketOf(session) <= pause.earlierTicket ? 'overtaken' : 'pause';
+}
+
+/** Returns undefined during a pause that Redis would have too. */
+function ownReasonOf(engine: Pick<Engine, 'context' | 'pause'>): WaitReason | undefined {
+  const { context, pause } = engine;
+  if (pause.isLikeRedis(context.nowMs)) return undefined;
+  return pause.isActiveFor('snapshot', context.nowMs) ? 'raftSnapshot' : 'restart';
 }
 
 /** The last gate, so that all other errors are reported before a command is queued. */

@@ -25,7 +25,7 @@ export const waitKinds = {
   handover: 'pause',
   /** Like `pause`, but the request arrived first, and was then delayed for another reason. */
   overtaken: 'ownPause',
-  /** The replicas have yet to judge this restarted primary, whose first write can decide that. */
+  /** The replicas have yet to judge this restarted primary, or its AOF does not exist yet. */
   restart: 'ownPause',
   /** A Raft snapshot is late. */
   raftSnapshot: 'ownPause',

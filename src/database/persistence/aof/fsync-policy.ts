@@ -1,8 +1,10 @@
 /**
- * `appendfsync always` as a policy of the commit barrier: no output leaves while the AOF has
- * changes that are not on disk. The writer normally writes and fsyncs them just before the barrier
- * opens, so output is held only if that write was postponed or the fsync runs in the background.
- * With `holdAlways`, output also waits for a postponed write under the other settings.
+ * The AOF as a policy of the commit barrier. The writer normally writes a turn's changes just
+ * before the barrier opens, so output is held only if that write was postponed, or if the fsync of
+ * `always` runs in the background.
+ *
+ * (1) A client gets no reply while one of its own writes is not in the file.
+ * (2) With `appendfsync always` or a strict writer, that also goes for the writes of other clients.
  */
 import {
   type CommitBarrier,
@@ -10,7 +12,7 @@ import {
   type Hold,
   OffsetHold,
 } from '../../engine/clients/commit-barrier.ts';
-import type { Config } from '../../engine/config/config.ts';
+import type { Session } from '../../engine/session.ts';
 import type { AppendOnlyLog } from './log.ts';
 
 export class FsyncPolicy implements CommitPolicy {
@@ -18,27 +20,32 @@ export class FsyncPolicy implements CommitPolicy {
   hasHolds = false;
   readonly #log: AppendOnlyLog;
   readonly #barrier: CommitBarrier;
-  #isPermanent = false;
 
-  constructor(log: AppendOnlyLog, barrier: CommitBarrier, config: Config) {
+  constructor(log: AppendOnlyLog, barrier: CommitBarrier) {
     this.#log = log;
     this.#barrier = barrier;
-    config.watch(['appendfsync'], () => {
-      const isOn = this.#isPermanent || config.enumeration('appendfsync') === 'always';
-      barrier.use(this, isOn ? 'first' : 'off');
-    });
+    barrier.use(this, 'first');
   }
 
-  holdAlways(): void {
-    this.#isPermanent = true;
-    this.#barrier.use(this, 'first');
-  }
-
-  holdFor(): Hold | undefined {
+  holdFor(session: Session): Hold | undefined {
     const { writer } = this.#log;
-    if (writer.endAt <= this.#safeAt()) return undefined;
+    if (!this.#awaitsWrite(session) || !writer.isOpen || writer.problem !== undefined) {
+      return undefined;
+    }
     this.hasHolds = true;
     return new OffsetHold(writer.endAt, this.#safeAt);
+  }
+
+  /**
+   * Called when the buffered changes cannot be written. They have been applied and may still reach
+   * the file, so an error would be as wrong as an acknowledgement. Their clients are disconnected.
+   */
+  dropReplies(sessions: Iterable<Session>): void {
+    for (const session of [...sessions]) {
+      const { carrier, heldOutput, reply } = session;
+      const hasOutput = reply.length + (heldOutput?.length ?? 0) > 0;
+      if (hasOutput && this.#awaitsWrite(session)) carrier.close('now');
+    }
   }
 
   /** Call after the writer has had a chance to write. */
@@ -46,6 +53,11 @@ export class FsyncPolicy implements CommitPolicy {
     if (!this.hasHolds) return;
     this.hasHolds = this.#log.writer.endAt > this.#log.writer.safeAt && this.#log.writer.isOpen;
     this.#barrier.advance();
+  }
+
+  #awaitsWrite({ loggedAt }: Session): boolean {
+    const { endAt, isStrict, safeAt, syncsAlways } = this.#log.writer;
+    return endAt > safeAt && (loggedAt > safeAt || syncsAlways || isStrict);
   }
 
   readonly #safeAt = (): number => {

@@ -52,8 +52,10 @@ export interface AofHost extends LoaderHost, WriterHost {
   readonly fileMark: string;
   /** Called when the AOF subscribes to or unsubscribes from the change feed. */
   feedChanged(): void;
-  /** Called when `loss` is set. `hadChanges` is true if unwritten changes were dropped. */
-  lost(hadChanges: boolean): void;
+  /** Called when `loss` is set, just before the unwritten changes are dropped. */
+  lost(): void;
+  /** Called when the server has replaced the manifest. */
+  manifestWritten(): void;
   /** Writes a base file for an empty data set. */
   writeEmptyBase(path: string): Failure | undefined;
 }
@@ -303,8 +305,10 @@ export class AppendOnlyLog {
   persist(manifest: Manifest): PublishFailure | undefined {
     if (manifest === this.manifest && !this.directory.lacksManifest) return undefined;
     const failed = this.directory.write(manifest);
-    if (failed === undefined) this.manifest = manifest;
-    return failed;
+    if (failed !== undefined) return failed;
+    this.manifest = manifest;
+    this.#host.manifestWritten();
+    return undefined;
   }
 
   /** Must be called when the manifest or the file being written has changed. */
@@ -323,12 +327,11 @@ export class AppendOnlyLog {
 
   #survives(loss: string | undefined): boolean {
     if (loss === undefined) return true;
-    const hadChanges = this.stream.length > 0;
     this.loss = loss;
     this.writer.abandon();
-    this.unsubscribe();
     this.#host.log('warning', `The AOF is no longer written, because ${loss}.`);
-    this.#host.lost(hadChanges);
+    this.#host.lost();
+    this.unsubscribe();
     return false;
   }
 

@@ -7,7 +7,7 @@
  * After a failed fsync the AOF may have lost data, so it is rewritten immediately.
  *
  * After three consecutive failures, automatic attempts back off for 1, 2, 4, … up to 60 minutes.
- * BGREWRITEAOF is not subject to this backoff.
+ * BGREWRITEAOF is not subject to this backoff. While there is no AOF yet, the delay is 5 seconds.
  *
  * (1) The snapshot is taken at the instant the new incremental file starts, so the two together
  *     always equal the data set. A rewrite therefore cannot start until all pending changes have
@@ -68,6 +68,7 @@ const busy = new Failure('EBUSY', 'Another snapshot is being written');
 const never = -1;
 const failuresBeforeLimit = 3;
 const limitMinutesMax = 60;
+const firstBaseRetrySeconds = 5;
 
 export class LogRewrite {
   /** True if a rewrite should start as soon as possible. */
@@ -77,6 +78,8 @@ export class LogRewrite {
   /** Duration of the last rewrite; -1 before the first. */
   lastSeconds = never;
   isLastGood = true;
+  /** Why the last attempt failed, unless the AOF has been turned on since. */
+  failure: Failure | undefined;
   /** Number of rewrites started. */
   count = 0;
   failuresInARow = 0;
@@ -136,12 +139,12 @@ export class LogRewrite {
     if (bases.isBusy) return busy;
     const unprepared = this.#prepare();
     if (unprepared !== undefined) {
-      this.isLastGood = false;
+      this.#noteOutcome(unprepared);
       return unprepared;
     }
     const failed = bases.begin(this.#temporaryPath, this.#form, (why) => this.#ended(why));
     if (failed !== undefined) {
-      this.isLastGood = false;
+      this.#noteOutcome(failed);
       this.failuresInARow++;
       return this.#logged(explained("Can't rewrite append only file in background: fork", failed));
     }
@@ -224,6 +227,11 @@ export class LogRewrite {
     return this.#logged(log.beginIncrement());
   }
 
+  #noteOutcome(failed: Failure | undefined): void {
+    this.isLastGood = failed === undefined;
+    this.failure = failed;
+  }
+
   #logged(failed: Failure | undefined): Failure | undefined {
     if (failed !== undefined) this.#host.log('warning', failed.message);
     return failed;
@@ -256,6 +264,10 @@ export class LogRewrite {
       this.#notBeforeSeconds = 0;
       return false;
     }
+    if (this.#log.state === 'starting') {
+      this.#notBeforeSeconds = this.#monotonicSeconds + firstBaseRetrySeconds;
+      return true;
+    }
     this.#delayMinutes = Math.min(Math.max(1, 2 * this.#delayMinutes), limitMinutesMax);
     this.#notBeforeSeconds = this.#monotonicSeconds + this.#delayMinutes * 60;
     this.#host.log(
@@ -278,7 +290,7 @@ export class LogRewrite {
       this.#host.log('warning', 'Background AOF rewrite terminated with error');
     }
     const failed = unwritten ?? (log.isOurs() ? this.#logged(this.#adopt()) : alreadyLogged);
-    this.isLastGood = failed === undefined;
+    this.#noteOutcome(failed);
     this.failuresInARow = this.isLastGood ? 0 : this.failuresInARow + 1;
     this.#host.disk.unlink(this.#temporaryPath, () => {});
     if (log.state === 'starting') {

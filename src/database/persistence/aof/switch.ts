@@ -13,6 +13,8 @@ export interface SwitchedLog {
 export function switchOn(switched: SwitchedLog, isInTransaction: boolean): Failure | undefined {
   const { log, rewrite, host } = switched;
   log.state = 'starting';
+  rewrite.failure = undefined;
+  rewrite.failuresInARow = 0;
   if (host.bases.isBusy && !rewrite.isRunning) {
     rewrite.isScheduled = true;
     host.log(

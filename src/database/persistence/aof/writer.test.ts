@@ -206,34 +206,26 @@ test('everysec: the last write is synced even if nothing follows', () => {
   assert.deepEqual(file.calls, ['write', 'begin datasync']);
 });
 
-test('everysec: writes are postponed during an fsync and resume when it ends', () => {
-  const { change, file, time, woken, writer } = make('everysec');
+test('everysec: writes continue during an fsync of the same file', () => {
+  const { change, file, time } = make('everysec');
   time.nowMs += 1000;
   change('a');
   change('b');
-  assert.deepEqual(file.calls, ['write', 'begin datasync']);
-  assert.equal(writer.isBehind, true);
-  file.synced();
-  assert.deepEqual(woken, ['may write']);
-  writer.flush(false);
-  assert.equal(file.content, select + requestOf('a') + requestOf('b'));
-  assert.deepEqual([writer.isBehind, writer.delayedSyncs], [false, 0]);
+  assert.deepEqual(file.calls, ['write', 'begin datasync', 'write']);
 });
 
-test('everysec: writes stop waiting for an fsync that takes too long', () => {
-  const { change, file, log, time, writer } = make('everysec');
-  time.nowMs += 1000;
+test('writes stop waiting for an fsync of the previous file that takes too long', () => {
+  const { change, log, time, writer } = make('everysec');
+  const next = new TestFile();
   change('a');
+  writer.use(next, 0);
   change('b');
   time.nowMs += 1999;
   change('c');
-  assert.equal(file.calls.length, 2);
+  assert.equal(next.content, '');
   time.nowMs += 1000;
   change('d');
-  assert.equal(
-    file.content,
-    ['a', 'b', 'c', 'd'].reduce((all, w) => all + requestOf(w), select),
-  );
+  assert.equal(next.content, ['b', 'c', 'd'].map(requestOf).join(''));
   assert.equal(writer.delayedSyncs, 1);
   assert.match(log[0], /^Asynchronous AOF fsync is taking too long/);
 });

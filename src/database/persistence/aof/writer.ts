@@ -6,9 +6,9 @@
  *   everysec   one write per turn, before its replies; one background fsync per second
  *   no         one write per turn; the operating system decides when to sync
  *
- * A write would block while an `everysec` fsync is running, so the write is postponed for up to 2
- * seconds. A write is also postponed while the previous incremental file is being synced. Otherwise
- * a crash could leave the new data on disk while older data in the previous file is lost.
+ * A write does not wait for a running fsync of its own file. It is postponed, for up to 2 seconds,
+ * only while the previous incremental file is being synced. Otherwise a crash could leave the new
+ * data on disk while older data in the previous file is lost. Its reply waits (`fsync-policy.ts`).
  *
  * The file contains only complete commands and transactions, except after a short write that could
  * not be undone.
@@ -82,10 +82,7 @@ export class LogWriter {
   logBytes = 0;
   /** Number of background fsyncs in progress. */
   pendingSyncs = 0;
-  /**
-   * True if replies wait for their writes under every policy. A write then does not wait for an
-   * `everysec` fsync of the same file.
-   */
+  /** True if no client may see a change that is not in the file, whatever the policy. */
   isStrict = false;
   /** True if the fsync of `always` must not block the thread. Replies then wait for `safeAt`. */
   syncsInBackground = false;
@@ -192,11 +189,6 @@ export class LogWriter {
     return this.#writeProblem ?? this.#syncProblem;
   }
 
-  /** True if a write was postponed or failed, and must be retried on each tick. */
-  get isBehind(): boolean {
-    return this.#postponedSeconds !== never || this.#writeProblem !== undefined;
-  }
-
   /**
    * Switches to `file`, which already holds `fileBytes` bytes. Syncs and closes the previous file.
    */
@@ -285,8 +277,7 @@ export class LogWriter {
       return;
     }
     const isSyncing = this.#endings > 0 || (this.#policy === 'everysec' && this.pendingSyncs > 0);
-    const mayWait = this.isStrict ? this.#endings > 0 : isSyncing;
-    if (mayWait && !isForced && this.#postpones()) return;
+    if (this.#endings > 0 && !isForced && this.#postpones()) return;
     if (!this.isOurs(this.isStrict || this.syncsAlways)) return;
     if (this.#write(file, isSyncing)) this.#sync(file);
   }

@@ -102,8 +102,10 @@ export class DataFiles {
 
   /** Returns what `choose` would decide. The manifest must have been read. */
   preview(): FileChoice {
+    const { config } = this.#server;
     const found = this.#found;
-    const choice = chooseFile(found, this.#server.config.bool('appendonly'));
+    const isVolatile = config.isGiven('appendonly') && config.savePoints().length === 0;
+    const choice = chooseFile(found, config.bool('appendonly'), isVolatile);
     const isLogged = choice.loads === 'aof' && found.rdb?.fingerprint === this.loggedRdb;
     return isLogged ? { ...choice, isOtherUnique: false } : choice;
   }
@@ -119,7 +121,7 @@ export class DataFiles {
     return { rdb: this.rdb, aof: this.#aof, record: this.#readRecord() };
   }
 
-  /** Decides which file to load, and warns about the other. */
+  /** Decides which file to load, and warns about the other. An AOF that is loaded stays on. */
   choose(): FileChoice['loads'] {
     const { aof, config, log } = this.#server;
     const isAofDisabled = !config.bool('appendonly');
@@ -133,21 +135,24 @@ export class DataFiles {
     this.keepsAof = loads === 'rdb' && isOtherUnique;
     this.#descendsFromAof = !this.keepsAof || because !== undefined;
     if (because !== undefined || isOtherUnique) log.write('warning', this.#explain(choice));
+    if (loads === 'aof' && isAofDisabled) config.decide('appendonly', 'yes');
     return loads;
   }
 
   /** Called before the first write, which a disabled AOF would miss. */
   loaded(): void {
     if (this.#start.isAofTaken) return;
-    this.forgetSwitch();
-    const record = this.#start.loads === 'aof' ? recordOfShortAof(this.#found) : undefined;
-    if (record === undefined) return;
+    if (!this.#isSwitchedOn) this.#forgetSwitch();
+    if (this.#start.loads !== 'aof') return;
     // Loading may have removed a damaged end, which `choose` took for writes.
-    const choice = this.preview();
-    if (choice.isOtherUnique && this.#own.delete(this.rdbPath)) {
+    const found = this.#found;
+    const record = recordOfShortAof(found);
+    const isUnrelated = (record ?? found.record)?.relation.is === 'unrelated';
+    const choice = chooseFile(found, true);
+    if (isUnrelated && choice.isOtherUnique && this.#own.delete(this.rdbPath)) {
       this.#server.log.write('warning', this.#explain(choice));
     }
-    this.#writeRecord(record, false);
+    if (record !== undefined) this.#writeRecord(record, false);
   }
 
   #explain({ because, loads }: FileChoice): string {
@@ -155,7 +160,10 @@ export class DataFiles {
     const setting = `appendonly is ${this.#start.isAofDisabled ? 'no' : 'yes'}`;
     const aof = `the AOF in ${aofPath}`;
     if (because !== undefined) {
-      return `Loading ${loads === 'aof' ? aof : rdbPath} although ${setting}, because ${because}.`;
+      const reason = `although ${setting}, because ${because}.`;
+      return loads === 'rdb'
+        ? `Loading ${rdbPath} ${reason}`
+        : `Loading ${aof} ${reason} The AOF stays enabled.`;
     }
     const [other, remedy] =
       loads === 'aof'
@@ -224,17 +232,30 @@ export class DataFiles {
     const isOlder = rdb === '' || rdb === this.#start.rdb;
     const matters = rdb === this.#own.get(this.rdbPath) || (this.#isSwitchedOn && isOlder);
     if (aof !== undefined && matters) this.#record({ is: 'aof-newer', aof });
+    if (this.#server.aof.log.state === 'off') this.#retireAof();
+  }
+
+  /** Called when CONFIG SET has turned the AOF off. */
+  aofDisabled(): void {
+    this.#forgetSwitch();
+    this.#retireAof();
+  }
+
+  /** Without an RDB file, the next start would take an AOF that misses writes for the data. */
+  #retireAof(): void {
+    const aof = this.#aof?.extent;
+    if (aof !== undefined && this.rdb === undefined) this.#record({ is: 'rdb-newer', aof });
   }
 
   /** Called when `appendonly` is known to say what the operator wants. */
-  forgetSwitch(): void {
+  #forgetSwitch(): void {
     const record = this.#readRecord();
     if (record?.isSwitchedOn === true) this.#writeRecord({ ...record, isSwitchedOn: false }, true);
   }
 
   /** Called for SHUTDOWN NOSAVE, which asks for the last snapshot if there is one. */
   preferRdb(): void {
-    if (this.#isSwitchedOn && this.rdb?.isEmpty === false) this.forgetSwitch();
+    if (this.#isSwitchedOn && this.rdb?.isEmpty === false) this.#forgetSwitch();
   }
 
   /**
@@ -313,10 +334,9 @@ export class DataFiles {
     if (isSynced) {
       const failed = platform.disk.replaceTextNow(this.#recordPath, text);
       if (failed === undefined) return;
-      // The old record would choose the wrong file. Without one, `appendonly` decides.
+      // The old record would choose the wrong file. On a full disk, its space suffices for the new.
       platform.disk.unlinkNow(this.#recordPath);
       this.#server.log.write('warning', `Can't write ${this.#recordPath}: ${failed.message}`);
-      return;
     }
     const file = platform.disk.openNow(this.#recordPath, 'write');
     if (file instanceof Failure) return;

@@ -44,11 +44,12 @@ export interface FileChoice {
   readonly isOtherUnique: boolean;
 }
 
-export function chooseFile(found: FoundFiles, appendOnly: boolean): FileChoice {
-  const choice = appendOnly ? withAofEnabled(found) : withAofDisabled(found);
+/** `isVolatile` is true if the configuration states that there are no snapshots and no AOF. */
+export function chooseFile(found: FoundFiles, appendOnly: boolean, isVolatile = false): FileChoice {
+  const choice = appendOnly ? withAofEnabled(found) : withAofDisabled(found, isVolatile);
   const overrules = (choice.loads === 'aof') !== appendOnly;
   assert(overrules === (choice.because !== undefined), 'file choice: an exception is explained');
-  if (overrules && found.aof?.isUnused === false) {
+  if (overrules && found.rdb !== undefined && found.aof?.isUnused === false) {
     const record = validRecord(found);
     assert(
       record !== undefined,
@@ -138,19 +139,27 @@ function withAofEnabled(found: FoundFiles): FileChoice {
   return { loads: 'aof', isOtherUnique: !isContained && !rdb.isEmpty };
 }
 
-function withAofDisabled(found: FoundFiles): FileChoice {
+function withAofDisabled(found: FoundFiles, isVolatile: boolean): FileChoice {
   const { aof, rdb } = found;
   const record = validRecord(found);
   if (aof === undefined || aof.isUnused) return { loads: 'rdb', isOtherUnique: false };
   const relation = relationOf(found, aof);
   if (relation === 'same' || relation === 'rdb-newer')
-    return { loads: 'rdb', isOtherUnique: false };
+    return { loads: 'rdb', isOtherUnique: rdb === undefined };
   if (record?.isSwitchedOn === true && !isRestored(rdb, record) && relation !== 'unknown') {
     const because = 'CONFIG SET had enabled it, and it is newer than the RDB file';
     return { loads: 'aof', because, isOtherUnique: true };
   }
+  if (rdb === undefined && !isVolatile && !isRetired(found, aof)) {
+    return { loads: 'aof', because: 'there is no RDB file', isOtherUnique: false };
+  }
   // Changing `appendonly` to `no` is the usual way to go back to a snapshot.
   return { loads: 'rdb', isOtherUnique: true };
+}
+
+/** True if the server has gone on without this AOF, even if its RDB file was deleted since. */
+function isRetired({ record }: FoundFiles, { extent }: FoundAof): boolean {
+  return record?.relation.is === 'rdb-newer' && compare(extent, record.relation.aof) === 0;
 }
 
 function compare(one: AofExtent, other: AofExtent): number {

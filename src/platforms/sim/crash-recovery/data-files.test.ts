@@ -204,11 +204,11 @@ test('a snapshot that began before the last write to the AOF does not win', () =
   assert.equal(node.restart('yes'), 11);
 });
 
-/** Acknowledges one more key, which does not fit in the AOF but does in a compressed snapshot. */
+/** Applies one more key, which does not fit in the AOF but does in a compressed snapshot. */
 function overfillAof(node: Node): void {
   const { disk } = node.machine;
   disk.quotaBytes = disk.usedBytes + 20_000;
-  assert.equal(node.ask('SET', 'large', 'x'.repeat(30_000)), 'OK');
+  assert.equal(node.ask('SET', 'large', 'x'.repeat(30_000)), undefined);
   assert.match(String(node.ask('INFO', 'persistence')), /aof_last_write_status:err/);
 }
 
@@ -296,27 +296,96 @@ test('a snapshot is kept if the end of the AOF has turned into NUL bytes', () =>
   assert.deepEqual(node.keptKeys(), [20]);
 });
 
-test('an AOF that only CONFIG SET enabled is loaded once, since it misses later writes', () => {
-  const node = nodeWith(10, 'no');
-  node.setAof('yes');
-  node.fill(1000);
-  assert.equal(node.restart('no'), 1000);
-  node.ask('FLUSHDB');
-  node.machine.crash();
-  assert.equal(node.restart('no'), 0);
-});
-
-test('an AOF that CONFIG SET enables again after that load is loaded again', () => {
-  const node = nodeWith(1, 'no');
-  node.ask('SAVE');
-  for (const keys of [1000, 1001, 1002]) {
+for (const saves of [false, true]) {
+  test(`an AOF that only CONFIG SET enabled is written after every crash (saves: ${saves})`, () => {
+    const node = nodeWith(10, 'no');
+    if (saves) node.ask('SAVE');
     node.setAof('yes');
-    node.fill(keys);
-    assert.equal(node.restart('no'), keys);
-  }
+    for (const keys of [1000, 1001, 1002, 1003]) {
+      if (saves && keys === 1002) node.ask('SAVE');
+      node.fill(keys);
+      assert.equal(node.restart('no'), keys);
+      assert.deepEqual(node.ask('CONFIG', 'GET', 'appendonly'), ['appendonly', 'yes']);
+    }
+    assert.equal(node.restart('no', copyIn(dumpOf(5))), 5);
+    assert.deepEqual(node.ask('CONFIG', 'GET', 'appendonly'), ['appendonly', 'no']);
+  });
+}
+
+test('a snapshot that was copied in before CONFIG SET enabled the AOF is loaded', () => {
+  const node = nodeWith(10, 'no');
   copyIn(dumpOf(5))(node.platform as Platform);
   node.setAof('yes');
   assert.equal(node.restart('no'), 5);
+});
+
+test('an AOF that is the only file is loaded and written, although appendonly is no', () => {
+  const node = nodeWith(10, 'yes');
+  assert.equal(node.restart('no'), 10);
+  assert.match(node.log, /although appendonly is no, because there is no RDB file/);
+  node.ask('SAVE');
+  node.fill(20);
+  assert.equal(node.restart('no'), 20);
+  node.fill(30);
+  node.ask('SHUTDOWN');
+  assert.deepEqual([node.restart('no'), node.restart('yes')], [30, 30]);
+});
+
+test('an AOF that the operator has given up is not loaded, even if it is the only file', () => {
+  const routines: readonly ((node: Node) => unknown)[] = [
+    (node) => node.setAof('no'),
+    (node) => [node.setAof('no'), node.ask('BGREWRITEAOF'), node.advance(2000)],
+    (node) => [node.setAof('no'), node.ask('SHUTDOWN'), node.machine.disk.unlink('/dump.rdb')],
+  ];
+  for (const routine of routines) {
+    const node = nodeWith(10, 'yes');
+    routine(node);
+    assert.deepEqual([node.restart('no'), node.restart('no'), node.restart('yes')], [0, 0, 10]);
+  }
+});
+
+test('a server that is configured without persistence loads no AOF', () => {
+  const node = nodeWith(10, 'yes');
+  for (const args of [['--appendonly', 'no'], []]) {
+    node.machine.stop();
+    node.start(['--save', '', ...args]);
+    assert(node.isReady());
+    assert.equal(node.ask('DBSIZE'), args.length > 0 ? 0 : 10);
+  }
+});
+
+test('an emptied AOF that CONFIG SET had enabled outlasts a start on a full disk', () => {
+  const node = nodeWith(10, 'no');
+  const { disk } = node.machine;
+  node.ask('SAVE');
+  node.ask('FLUSHDB');
+  node.setAof('yes');
+  const dump = node.content('/dump.rdb');
+  const fill = (): undefined => {
+    disk.quotaBytes = disk.usedBytes;
+  };
+  assert.equal(node.restart('yes', fill), 0);
+  disk.quotaBytes = Number.POSITIVE_INFINITY;
+  assert.equal(node.restart('yes', copyIn(dump)), 0);
+});
+
+test('a snapshot that an embedded database saved is kept if its AOF is cut', () => {
+  const node = nodeWith(10, 'yes');
+  const { length } = node.content(increment);
+  node.fill(20);
+  node.ask('SHUTDOWN');
+  const fingerprint = node.server?.dataFiles.rdb?.fingerprint;
+  const cut = node.content(increment).slice(0, length);
+  node.prepared = ({ dataFiles }) => {
+    dataFiles.loggedRdb = fingerprint;
+  };
+  assert.equal(
+    node.restart('yes', (platform) => putFile(platform, increment, cut)),
+    10,
+  );
+  assert.equal(node.restart('yes'), 10);
+  node.ask('SAVE');
+  assert.deepEqual(node.keptKeys(), [20]);
 });
 
 test('a snapshot that is put back wins over an AOF that only CONFIG SET enabled', () => {

@@ -126,7 +126,7 @@ test('while the disk is full, writes are refused with the reason', () => {
   assert(server.isReady());
   assert.equal(server.ask('SET', 'a', '1'), 'OK');
   disk.isFull = true;
-  assert.equal(server.ask('SET', 'a', '2'), 'OK', 'Redis finds out behind the reply, too');
+  assert.equal(server.ask('SET', 'a', '2'), undefined, 'the client is disconnected');
   const refusal = '-MISCONF Errors writing to the AOF file: No space left on device';
   assert.equal(server.ask('SET', 'a', '3'), refusal);
   assert.equal(server.ask('PING'), refusal);
@@ -146,7 +146,7 @@ test('a log that is switched off because its disk is full refuses no writes', ()
   const disk = startOnDiskThatFills(server);
   assert(server.isReady());
   disk.isFull = true;
-  assert.equal(server.ask('SET', 'a', '1'), 'OK');
+  assert.equal(server.ask('SET', 'a', '1'), undefined);
   assert.match(String(server.ask('SET', 'a', '2')), /^-MISCONF Errors writing to the AOF file/);
   assert.equal(server.ask('CONFIG', 'SET', 'appendonly', 'no'), 'OK');
   assert.equal(server.ask('SET', 'a', '3'), 'OK');

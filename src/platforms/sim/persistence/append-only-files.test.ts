@@ -75,13 +75,12 @@ test('a missing manifest prevents start-up if the files allow several', () => {
   assert.deepEqual(server.content(increment), before);
 });
 
-test('as in an embedded database, a kill during an fsync loses no acknowledged write', () => {
+test('a kill during an fsync loses no acknowledged write', () => {
   for (const rewrites of [false, true]) {
     const server = new SimServer(2);
     server.start(['--appendonly', 'yes']);
     assert(server.isReady() && server.server !== undefined);
     const { aof } = server.server;
-    aof.acknowledgeOnlyWritten();
     server.ask('INCR', 'n');
     if (rewrites) server.ask('BGREWRITEAOF');
     else assert(server.world.runUntil(() => aof.log.writer.pendingSyncs > 0, 2_000_000));

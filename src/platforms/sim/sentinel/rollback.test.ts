@@ -346,6 +346,41 @@ for (const isReplaced of [true, false]) {
   });
 }
 
+for (const change of ['BGREWRITEAOF', 'CONFIG SET appendonly yes']) {
+  test(`a primary's own AOF is no restore after ${change} without replicas`, () => {
+    const group = groupOf(9, 'empty', 'appendonly yes');
+    const [old, ...replicas] = group.servers;
+    if (change !== 'BGREWRITEAOF') send(group, old, 'CONFIG', 'SET', 'appendonly', 'no');
+    for (const { machine } of replicas) machine.stop();
+    group.advance(1000);
+    send(group, old, ...change.split(' '));
+    group.advance(1000);
+    restart(group, old);
+    assert.equal(old.server?.replication.startupData.source, 'own');
+  });
+}
+
+test('Sentinels keep a promoted replica whose writes wait for its AOF', () => {
+  const lines = ['appendonly yes', 'rdb-key-save-delay 20000000'];
+  const group = new Group(9, { downAfterMs: 3000, serverLines: () => lines });
+  group.settle();
+  const [old, ...replicas] = group.servers;
+  for (const replica of replicas) send(group, replica, 'CONFIG', 'SET', 'appendfsync', 'always');
+  send(group, old, 'MSET', 'a', '1', 'b', '1');
+  for (const value of ['no', 'yes']) {
+    for (const replica of replicas) send(group, replica, 'CONFIG', 'SET', 'appendonly', value);
+  }
+  old.machine.stop();
+  group.until(() => replicas.some(({ isPrimary }) => isPrimary));
+  const chosen = replicas.filter(({ isPrimary }) => isPrimary);
+  group.advance(15_000);
+  assert.equal(chosen[0].server?.aof.log.state, 'starting');
+  assert.deepEqual(
+    replicas.filter(({ isPrimary }) => isPrimary),
+    chosen,
+  );
+});
+
 /** Gives files a change time, as `chown` or a copy does. The simulated disk keeps none. */
 function markChanged({ machine }: DataMember, paths: readonly string[]): void {
   const { disk, world } = machine;

@@ -62,6 +62,16 @@ export class OwnFiles {
     this.#record({ is: 'rdb-written', rdb: rdbOf(this.#server).stamp });
   }
 
+  /** Called when the server has replaced its manifest. A restore outlasts that, until a sync. */
+  aofWritten(): void {
+    const { files, phase, record } = this.#run;
+    const { hasLoadedRdb } = this.#server.replication.savedPosition;
+    const hasOwnData = hasLoadedRdb ? files.rdb.is === 'own' : record.aof !== undefined;
+    if (phase !== 'judged' && !(phase === 'unjudged' && hasOwnData)) return;
+    this.#stampedManifest = this.#server.aof.log.manifest;
+    this.#record({ is: 'aof-written', aof: aofOf(this.#server).stamp });
+  }
+
   /**
    * Called when a save is durable. A client may kill the server as soon as it knows, so the
    * replicas are told before the turn's replies leave.

@@ -34,6 +34,7 @@ export type RunEvent = Readonly<
   /** A replica has proved that the directory was restored, together with its record. */
   | { is: 'disproved' }
   | { is: 'rdb-written'; rdb: string | undefined }
+  | { is: 'aof-written'; aof: string | undefined }
   /** The server is in sync with another, so the files that it has loaded become its own. */
   | { is: 'in-sync'; facts: Omit<OwnRecord, 'primaryVersion' | 'state'> }
   | { is: 'stopping'; how: ShutdownKind; rdb: string | undefined; primaryVersion: string }
@@ -49,10 +50,16 @@ const transitions: Readonly<Record<Phase, Partial<Record<RunEvent['is'], Phase>>
   unjudged: {
     disproved: 'unjudged',
     'rdb-written': 'unjudged',
+    'aof-written': 'unjudged',
     'in-sync': 'judged',
     stopping: 'stopped-unjudged',
   },
-  judged: { 'rdb-written': 'judged', 'in-sync': 'judged', stopping: 'stopped' },
+  judged: {
+    'rdb-written': 'judged',
+    'aof-written': 'judged',
+    'in-sync': 'judged',
+    stopping: 'stopped',
+  },
   // A server that runs inside another program finishes its turn after it has exited.
   'stopped-unjudged': { 'rdb-written': 'stopped-unjudged' },
   stopped: { 'rdb-written': 'stopped' },
@@ -93,6 +100,8 @@ function changesOf(run: Run, event: RunEvent): Partial<Run> {
       return startingFrom(judgeFiles(survey, { isDisproved: true }));
     case 'rdb-written':
       return { record: { ...record, rdb: event.rdb, restoredPosition: undefined } };
+    case 'aof-written':
+      return { record: { ...record, aof: event.aof } };
     case 'in-sync':
       return { record: { ...record, ...event.facts, state: 'running' } };
     case 'stopping': {

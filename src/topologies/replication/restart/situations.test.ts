@@ -99,7 +99,9 @@ const situations: readonly (readonly [name: string, Situation, loads: string, so
   ['an AOF without a position', { ...aofAlone, load: { hasPosition: false } }, 'aof', unknownAge],
   ['an unused AOF', { ...aofAlone, aof: unusedAof, load: nothing }, 'aof', noData],
   ['an AOF that deletes all keys', { ...aofAlone, load: nothing }, 'aof', unknownAge],
-  ['an AOF and appendonly no', { aof, load: nothing }, 'rdb, keeps aof', noData],
+  ['an AOF and appendonly no', { aof }, 'aof', ownData],
+  ['an AOF that the server has gone on without',
+    { aof, state: aofHasStopped, load: nothing }, 'rdb, keeps aof', noData],
 
   // Both, with appendonly yes.
   ['an AOF that has grown since the save', { ...both, state: aofHasGrown }, 'aof', ownData],
