@@ -16,7 +16,7 @@ import { firstExpiryMs } from '../../storage/values/timed-root.ts';
 import type { Handler } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
 import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
-import { requireOnReplicas } from '../engine/replica-support.ts';
+import { requireOnReplicas } from '../engine/gates/replica-support.ts';
 import { fail } from '../engine/reply-error.ts';
 import {
   type FieldRange,

@@ -38,7 +38,7 @@ import { Pause, type PauseReason, type PauseScope } from './pause.ts';
 import { Propagation } from './propagation.ts';
 import { PubSub } from './pubsub.ts';
 import type { Registry } from './registry/registry.ts';
-import type { ReplicaSupport } from './replica-support.ts';
+import type { ReplicaSupport } from './gates/replica-support.ts';
 import { ClientTime } from './scheduling/client-time.ts';
 import { Freeing } from './scheduling/freeing.ts';
 import { LongReads } from './scheduling/long-reads.ts';

@@ -23,7 +23,6 @@ import {
 } from '../../storage/values/value.ts';
 import { type CommandDefinition, family } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
-import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../engine/reply-error.ts';
 import { backLengthSetting } from './back-length.ts';
 import { dumpRows } from './dump-rows.ts';

@@ -13,7 +13,7 @@ import { storedType } from '../../storage/values/type-registry.ts';
 import { isTypeTag, typeOf, types } from '../../storage/values/value.ts';
 import type { Context } from '../engine/context.ts';
 import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
-import { payloadNeeds, replicasHave, requireOnReplicas } from '../engine/replica-support.ts';
+import { payloadNeeds, replicasHave, requireOnReplicas } from '../engine/gates/replica-support.ts';
 import { BaseCommands } from './aof/base-commands.ts';
 import { dialectOf, PayloadWriter } from './rdb/payload.ts';
 import { lowerVersion, readerOf } from './rdb/portable-payload.ts';

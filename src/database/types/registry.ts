@@ -15,7 +15,7 @@ import {
 } from '../engine/command.ts';
 import type { CommandDoc } from '../engine/command-doc.ts';
 import { addModule } from '../engine/modules.ts';
-import { requireOnReplicas } from '../engine/replica-support.ts';
+import { requireOnReplicas } from '../engine/gates/replica-support.ts';
 import { addTypeCodec } from '../persistence/type-codecs.ts';
 import { arrayType } from './array/descriptor.ts';
 import { bloomType } from './bloom/descriptor.ts';

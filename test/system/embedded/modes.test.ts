@@ -112,7 +112,7 @@ test('inline, a reply of appendfsync always waits for an fsync on another thread
     const { fdatasync, fdatasyncSync } = fs;
     let ask = (finish) => finish();
     fs.fdatasyncSync = (number) => (console.log('blocked'), fdatasyncSync(number));
-    fs.fdatasync = (number, done) => ask((error) => (error ? done(error) : fdatasync(number, done)));
+    fs.fdatasync = (fd, done) => ask((error) => (error ? done(error) : fdatasync(fd, done)));
     syncBuiltinESMExports();
     const db = await open(directory, { inline: true, appendfsync: 'always' });
     db.on('error', () => {});
@@ -120,9 +120,10 @@ test('inline, a reply of appendfsync always waits for an fsync on another thread
     await other.call('PING');
     for (const error of [undefined, Object.assign(new Error('EIO'), { code: 'EIO' })]) {
       const asked = new Promise((done) => (ask = done));
-      const write = db.call('INCR', 'n').then((n) => console.log(String(n)), () => console.log('refused'));
+      const show = (call) => call.then((n) => console.log(String(n)), () => console.log('refused'));
+      const write = show(db.call('INCR', 'n'));
       const finish = await asked;
-      const read = other.call('GET', 'n').then((n) => console.log(String(n)), () => console.log('refused'));
+      const read = show(other.call('GET', 'n'));
       for (let i = 0; i < 5; i++) await new Promise(setImmediate);
       console.log('syncing');
       finish(error);

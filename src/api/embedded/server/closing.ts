@@ -2,7 +2,7 @@
  * Ends a run so that it leaves a complete backup and a compact AOF, however short it was. A server
  * that runs for long does both in the background.
  *
- *   the requests that were sent ──▶ a backup snapshot, if needed ──▶ AOF rewrite, if due ──▶ shutdown
+ *   pending requests ──▶ a backup snapshot, if needed ──▶ AOF rewrite, if due ──▶ shutdown
  *
  * (1) Clients are served until the shutdown, so that only the last changes delay a handover.
  */

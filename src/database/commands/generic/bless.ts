@@ -6,7 +6,7 @@
 import { eventClasses } from '../../../storage/keyspace/events.ts';
 import { isNoEvict } from '../../../storage/values/value.ts';
 import type { Context } from '../../engine/context.ts';
-import { requireOnReplicas } from '../../engine/replica-support.ts';
+import { requireOnReplicas } from '../../engine/gates/replica-support.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { replyHelp } from '../help.ts';
 import { beginScanReply, scanCursor } from './scan.ts';

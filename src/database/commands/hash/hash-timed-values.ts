@@ -10,7 +10,7 @@ import { types } from '../../../storage/values/value.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
-import { requireOnReplicas } from '../../engine/replica-support.ts';
+import { requireOnReplicas } from '../../engine/gates/replica-support.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import {
   type FieldRange,

@@ -5,7 +5,7 @@ import { Element } from '../../../storage/structures/element.ts';
 import { type Lists, listLength } from '../../../storage/values/list.ts';
 import { encodingOf, encodings, types } from '../../../storage/values/value.ts';
 import type { Context } from '../../engine/context.ts';
-import { requireOnReplicas } from '../../engine/replica-support.ts';
+import { requireOnReplicas } from '../../engine/gates/replica-support.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { addList, isLeft, lengthened, popped, touched } from './list-changes.ts';
 import { replyRange } from './list-range.ts';

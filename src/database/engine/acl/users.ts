@@ -219,7 +219,8 @@ export class Users implements UserHost {
     for (const rule of merged) {
       const wrong = applyRule(user, trimEnds(rule, '\t\r\n'), roles);
       if (wrong === 'unknown') {
-        errors += `${place}: Error in applying operation '${shownRule(rule)}': ${ruleErrors[wrong]}. `;
+        const shown = shownRule(rule);
+        errors += `${place}: Error in applying operation '${shown}': ${ruleErrors[wrong]}. `;
       } else if (wrong !== undefined && !hasOther) {
         errors += `${place}: ${ruleErrors[wrong]}. `;
         hasOther = true;

@@ -67,7 +67,8 @@ export function releaseIn(reply: Reply): string {
 export function releaseRefusal(release: string): string | undefined {
   const [number] = /^\d{1,6}\.\d{1,6}\.\d{1,6}/.exec(release) ?? [];
   if (number === undefined || rankOf(number) >= rankOf(previousRelease)) return undefined;
-  return `Starling ${number} cannot run beside ${starlingVersion}. Upgrade through ${previousRelease}`;
+  const advice = `Upgrade through ${previousRelease}`;
+  return `Starling ${number} cannot run beside ${starlingVersion}. ${advice}`;
 }
 
 function rankOf(release: string): number {

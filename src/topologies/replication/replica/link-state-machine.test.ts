@@ -107,10 +107,11 @@ test('an unusable RDB payload is requested again with backoff', () => {
   assert.deepEqual(acts(stateMachine.second(nowMs + 1000, timeoutMs)), ['connect']);
 });
 
-test('a command that cannot be run stops all reconnection attempts', () => {
+test('after a command that cannot be run, the next attempt follows a backoff', () => {
   const stateMachine = connected();
   const refusal = { isTorn: true, command: undefined, text: 'ERR unknown command' };
-  assert.deepEqual(acts(stateMachine.refused(refusal, 5)), ['forget', 'disconnect']);
+  assert.deepEqual(acts(stateMachine.refused(refusal, 5, nowMs)), ['forget', 'disconnect']);
   stateMachine.disconnected(nowMs);
-  assert.deepEqual(acts(stateMachine.second(nowMs + 1e9, timeoutMs)), []);
+  assert.deepEqual(acts(stateMachine.second(nowMs + 1, timeoutMs)), []);
+  assert.deepEqual(acts(stateMachine.second(nowMs + 1e9, timeoutMs)), ['connect']);
 });

@@ -179,8 +179,9 @@ export class LinkStateMachine {
     const line = log(
       'warning',
       `Replication stopped at offset ${offset}, before a command that this server cannot ` +
-        `execute: ${text}. Requesting a full sync in ${this.syncFailures.waitMs(nowMs) / secondMs} ` +
-        'seconds. Set propagation-error-behavior to ignore to skip such commands instead.',
+        `execute: ${text}. Requesting a full sync in ` +
+        `${this.syncFailures.waitMs(nowMs) / secondMs} seconds. ` +
+        'Set propagation-error-behavior to ignore to skip such commands instead.',
     );
     return isTorn ? [{ do: 'forget' }, disconnect, line] : [disconnect, line];
   }

@@ -5,9 +5,9 @@
  * A *need* is what a replica must have to apply a write: a command's name in lower case, or one of
  * `payloadNeeds`.
  */
-import { asciiUpper } from '../../common/base/ascii.ts';
-import type { Context } from './context.ts';
-import { fail } from './reply-error.ts';
+import { asciiUpper } from '../../../common/base/ascii.ts';
+import type { Context } from '../context.ts';
+import { fail } from '../reply-error.ts';
 
 /** What it takes to read a DUMP payload that Redis 7.0 cannot read. */
 export const payloadNeeds = {
