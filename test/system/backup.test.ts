@@ -1,7 +1,15 @@
 /** Tests the backups of a real server, and restoring them with `starling-backup`. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -66,6 +74,23 @@ test('a FLUSHALL is undone by restoring to just before it', async (t) => {
   const bad = await backup('check', place);
   assert.equal(bad.code, 1);
   assert.match(bad.stdout, /^BAD /);
+});
+
+test('backup files are no more readable than the data', async (t) => {
+  const modeOf = (...path: string[]): number => statSync(join(...path)).mode & 0o777;
+  const place = scratchDirectory(t);
+  for (const mode of [0o700, 0o750]) {
+    const [directory, name] = [scratchDirectory(t), `mode${mode}`];
+    chmodSync(directory, mode);
+    const args = ['--backup-to', place, '--backup-name', name];
+    await (await startServer(t, args, { directory })).program.line('Backup done');
+    assert.equal(modeOf(place, name), mode);
+    const modes = readdirSync(join(place, name)).map((file) => modeOf(place, name, file));
+    assert.deepEqual([...new Set(modes)], [mode & 0o666]);
+  }
+  const restored = join(scratchDirectory(t), 'restored');
+  await backup('restore', join(place, `mode${0o700}`), restored);
+  assert.equal(modeOf(restored), 0o700);
 });
 
 /** A key pair from age-keygen, for this test only. */

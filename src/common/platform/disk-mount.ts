@@ -79,17 +79,13 @@ export class DiskMount implements Mount {
       }),
     list: (request, listener) => this.#list(request, listener),
     read: (part, { done }) => this.#read(part, done),
-    create: ({ path }, { done }) =>
-      this.#close(path, () =>
-        this.#disk.open(path, 'write', (file) => {
-          if (file instanceof Failure) {
-            done(file);
-            return;
-          }
-          this.#written.set(path, file);
-          done(undefined);
-        }),
-      ),
+    create: ({ mode, path }, { done }) => {
+      const opened: Done<File> = (file) => {
+        if (!(file instanceof Failure)) this.#written.set(path, file);
+        done(file instanceof Failure ? file : undefined);
+      };
+      this.#close(path, () => this.#disk.open(path, 'write', opened, mode));
+    },
     append: ({ data, path, syncs }, { done }) => {
       const write: Done<Uint8Array> = (bytes) => {
         if (bytes instanceof Failure) {
@@ -109,7 +105,8 @@ export class DiskMount implements Mount {
         this.#close(path, (unclosed) => done(unsynced ?? unclosed)),
       ),
     rename: ({ path, to }, { done }) => this.#disk.rename(path, to, this.#syncingParent(to, done)),
-    mkdir: ({ path }, { done }) => this.#disk.mkdir(path, this.#syncingParent(path, done)),
+    mkdir: ({ mode, path }, { done }) =>
+      this.#disk.mkdir(path, this.#syncingParent(path, done), mode),
     remove: ({ path }, { done }) => this.#close(path, () => this.#disk.unlink(path, done)),
     removeIfEmpty: ({ path }, { done }) =>
       this.#disk.rmdir(path, (failed) =>
@@ -119,7 +116,7 @@ export class DiskMount implements Mount {
   };
 
   #distribute(
-    { before, directory, path, pattern }: MountRequest<'distribute'>,
+    { before, directory, mode, path, pattern }: MountRequest<'distribute'>,
     { done, progressed }: MountListener<boolean>,
   ): void {
     const expression = new RegExp(pattern);
@@ -139,7 +136,7 @@ export class DiskMount implements Mount {
           // Another process may have moved or removed the file.
           renamed(failed?.code === 'ENOENT' ? undefined : failed);
         });
-      this.#makeBelow(path, to, (unmade) => {
+      this.#makeBelow({ path, mode }, to, (unmade) => {
         if (unmade !== undefined) next(unmade);
         else
           forEachParallel(names, { atOnce: 1, run }, this.#syncingParent(`${path}/${to}/`, next));
@@ -153,11 +150,18 @@ export class DiskMount implements Mount {
     });
   }
 
-  #makeBelow(root: string, relative: string, done: Done<undefined>): void {
+  #makeBelow(
+    { mode, path: root }: MountRequest<'mkdir'>,
+    relative: string,
+    done: Done<undefined>,
+  ): void {
     const paths = relative.split('/').map((_, i, all) => [root, ...all.slice(0, i + 1)].join('/'));
     const run = (path: string, next: Done<undefined>): void =>
-      this.#disk.mkdir(path, (failed) =>
-        failed?.code === 'EEXIST' ? next(undefined) : this.#syncingParent(path, next)(failed),
+      this.#disk.mkdir(
+        path,
+        (failed) =>
+          failed?.code === 'EEXIST' ? next(undefined) : this.#syncingParent(path, next)(failed),
+        mode,
       );
     forEachParallel(paths, { atOnce: 1, run }, done);
   }

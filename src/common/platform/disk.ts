@@ -17,9 +17,10 @@ import type { Done, Failure } from './failure.ts';
 export interface Disk {
   /**
    * With `read`, the file must exist. `write` and `append` create the file if it is missing.
-   * `write` truncates an existing file, and `append` keeps its content.
+   * `write` truncates an existing file, and `append` keeps its content. `mode` limits the Unix
+   * permissions of a new file.
    */
-  open(path: string, how: OpenHow, done: Done<File>): void;
+  open(path: string, how: OpenHow, done: Done<File>, mode?: number): void;
   openNow(path: string, how: OpenHow): File | Failure;
 
   readAll(path: string, done: Done<Uint8Array>): void;
@@ -41,7 +42,7 @@ export interface Disk {
   unlinkNow(path: string): Failure | undefined;
 
   /** The directory must not exist, but its parent must. */
-  mkdir(path: string, done: Done<undefined>): void;
+  mkdir(path: string, done: Done<undefined>, mode?: number): void;
   /** `mode` gives the Unix permissions. Windows and the simulator ignore it. */
   mkdirNow(path: string, mode?: number): Failure | undefined;
   /** The directory must be empty. */

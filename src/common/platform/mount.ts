@@ -29,6 +29,11 @@ interface Path {
   readonly path: string;
 }
 
+interface NewPath extends Path {
+  /** The Unix permissions, before the umask. */
+  readonly mode: number;
+}
+
 export interface FilePart extends Path {
   readonly at: number;
   readonly bytesMax: number;
@@ -56,14 +61,14 @@ interface MountCalls {
   };
   read(request: FilePart): Uint8Array;
   /** Creates or truncates a file, which stays open until `close` or `remove`. */
-  create(request: Path): undefined;
+  create(request: NewPath): undefined;
   /** Returns the number of bytes that were appended. */
   append(request: Path & { readonly data: Uint8Array | FilePart; readonly syncs: boolean }): number;
   /** Syncs and closes the file. */
   close(request: Path): undefined;
   /** `rename` and `mkdir` also sync the parent directory. */
   rename(request: Path & { readonly to: string }): undefined;
-  mkdir(request: Path): undefined;
+  mkdir(request: NewPath): undefined;
   remove(request: Path): undefined;
   /** Removes a directory, unless it is missing or has entries. */
   removeIfEmpty(request: Path): undefined;
@@ -72,7 +77,9 @@ interface MountCalls {
    * into subdirectories, which it creates. `directory` is the pattern's replacement, and gives the
    * relative path for a file. Returns true if there may be more such files.
    */
-  distribute(request: Path & Readonly<Record<'before' | 'pattern' | 'directory', string>>): boolean;
+  distribute(
+    request: NewPath & Readonly<Record<'before' | 'pattern' | 'directory', string>>,
+  ): boolean;
 }
 
 export type MountCall = keyof MountCalls;

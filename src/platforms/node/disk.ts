@@ -54,8 +54,8 @@ export function nodeDisk(
     return readers.vacate(to, failed) ? renameNow(from, to) : failed;
   };
   return withDeferredDenials({
-    open(path, how, done) {
-      opening.retry<File>((tried) => openFile({ path: at(path), how, readers }, tried), done);
+    open(path, how, done, mode = fileMode) {
+      opening.retry<File>((tried) => openFile({ path: at(path), how, readers }, mode, tried), done);
     },
     openNow: (path, how) => opening.retryNow(() => openFileNow({ path: at(path), how, readers })),
     readAll(path, done) {
@@ -74,7 +74,7 @@ export function nodeDisk(
     },
     unlinkNow: (path) => replacing.retryNow(() => attemptVoid(() => fs.unlinkSync(at(path)))),
     setModifiedNow: (path, ms) => attemptVoid(() => fs.utimesSync(at(path), new Date(), ms / 1000)),
-    mkdir: (path, done) => fs.mkdir(textIfUnicode(at(path)), answerVoid(done)),
+    mkdir: (path, done, mode) => fs.mkdir(textIfUnicode(at(path)), mode, answerVoid(done)),
     mkdirNow: (path, mode) => attemptVoid(() => fs.mkdirSync(textIfUnicode(at(path)), mode)),
     rmdir: (path, done) => fs.rmdir(textIfUnicode(at(path)), answerVoid(done)),
     syncDirectory: (path, done) => syncDirectory(at(path), done),
@@ -119,12 +119,12 @@ interface Opening {
   readonly readers: Readers;
 }
 
-function openFile({ how, path, readers }: Opening, done: Done<File>): void {
-  fs.open(path, flagsOf[how], fileMode, (error, plain) => {
+function openFile({ how, path, readers }: Opening, mode: number, done: Done<File>): void {
+  fs.open(path, flagsOf[how], mode, (error, plain) => {
     if (error) done(failureOf(error));
     else if (how === 'read') done(readers.add(plain));
     else {
-      fs.open(path, appending, fileMode, (refused, number) => {
+      fs.open(path, appending, mode, (refused, number) => {
         if (refused) fs.close(plain, () => done(failureOf(refused)));
         else done(new NodeFile([number, plain]));
       });

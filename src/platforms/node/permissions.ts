@@ -49,9 +49,10 @@ export function withDeferredDenials(disk: Disk): Disk {
   if (!isRestricted) return disk;
   const methods = Object.entries(disk).map(([name, method]) => {
     const deferred = (...args: unknown[]): void => {
-      const done = args.pop() as (result: unknown) => void;
+      const at = args.findLastIndex((arg) => typeof arg === 'function');
+      const done = args[at] as (result: unknown) => void;
       const later = (result: unknown): void => void setImmediate(() => done(result));
-      const denied = attemptVoid(() => method(...args, later));
+      const denied = attemptVoid(() => method(...args.with(at, later)));
       if (denied !== undefined) later(denied);
     };
     return [name, name.endsWith('Now') ? method : deferred];

@@ -15,7 +15,7 @@ import { Failure } from '../../common/platform/failure.ts';
 import { listSome } from '../../server/services/backup/listing.ts';
 import { slotsName, stamp } from '../../server/services/backup/names.ts';
 import { nameLine } from '../../server/services/backup/segment.ts';
-import { accessOf, openStore } from '../../server/services/backup/stores.ts';
+import { accessOf, openStore, privateMode } from '../../server/services/backup/stores.ts';
 import { noStream } from '../../server/services/backup/target.ts';
 import {
   rangesOfSlots,
@@ -63,7 +63,7 @@ export class BackupReplica {
     const { options, platform, startServer } = context;
     const { deployment, directory, httpPort, log, name, primary } = plan;
     const { password = '', tls, user = '' } = deployment.login;
-    required(platform.disk.mkdirNow(directory));
+    required(platform.disk.mkdirNow(directory, privateMode));
     // This request can fail, because CONFIG may be denied or renamed on the primary.
     const setting = await deployment.ask(primary, 'CONFIG', 'GET', 'databases');
     const databases = setting instanceof Failure ? 0 : Number(textsOf(setting)[1]) || 0;

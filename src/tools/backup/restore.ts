@@ -7,6 +7,7 @@ import { changeId } from '../../server/services/backup/change-search.ts';
 import { collapseWarning } from '../../server/services/backup/collapse.ts';
 import { Restore } from '../../server/services/backup/restore.ts';
 import { pointText } from '../../server/services/backup/source.ts';
+import { privateMode } from '../../server/services/backup/stores.ts';
 import { refusal, required } from '../client/refusal.ts';
 import { type Context, withScratch } from './context.ts';
 import { type CopiedPart, KeyCopy } from './key-copy.ts';
@@ -69,7 +70,7 @@ function filePart(context: Context, path: string): StagedPart {
 async function toDirectory(context: Context, part: Part): Promise<number> {
   const { options, platform, report } = context;
   const { directory } = options;
-  const unmade = platform.disk.mkdirNow(directory);
+  const unmade = platform.disk.mkdirNow(directory, privateMode);
   const names = platform.disk.readDirectoryNow(directory);
   if (names instanceof Failure) throw refusal(`${directory}: ${(unmade ?? names).message}`);
   if (names.length > 0) throw refusal(`${directory} is not empty. Nothing was restored.`);

@@ -24,7 +24,7 @@ import { ListingSchedule } from './listing-schedule.ts';
 import { isMark } from './names.ts';
 import { findLogEnd } from './resumption.ts';
 import { Snapshotter } from './snapshotter.ts';
-import { accessOf, isDirectory, openStore } from './stores.ts';
+import { accessOf, isDirectory, openStore, privateMode } from './stores.ts';
 import { StreamTime } from './stream-time.ts';
 import { noStream, sharedDirectory, Target } from './target.ts';
 
@@ -216,7 +216,7 @@ export class Backups implements BackupActivity {
     const open = (): Target =>
       new Target(
         this.#server,
-        openStore(platform, to, accessOf(config)),
+        openStore(platform, to, { ...accessOf(config), dataMode: () => this.#dataMode() }),
         config.text('backup-name'),
       );
     platform.mount?.keep?.(isDirectory(to));
@@ -226,6 +226,14 @@ export class Backups implements BackupActivity {
     // A primary makes the backups itself unless a replica announces that it makes them. That
     // announcement is part of the replica's handshake.
     if (this.isOn !== wasOn) replication.link?.repeatHandshake();
+  }
+
+  /** Backup files are no more readable than the data. */
+  #dataMode(): number {
+    const { platform, raft } = this.#server;
+    const path = raft?.settings.backup.directory ?? platform.host.currentDirectory();
+    const stat = platform.disk.statNow(path);
+    return stat instanceof Failure ? privateMode : stat.mode;
   }
 
   tick(): void {

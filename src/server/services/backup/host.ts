@@ -64,6 +64,8 @@ export interface BackedUpGroup {
   /** Undefined until the group has version 2. */
   readonly origin: GroupOrigin | undefined;
   readonly term: number;
+  /** The directory that holds the group's data. */
+  readonly directory: string;
   /** The group's users and shared directives, on one line. */
   readonly settingsText: string;
   /** Changes whenever `settingsText` may have changed. */

@@ -14,6 +14,7 @@ import { S3Store } from './s3/store.ts';
 import type { BackupStore } from './store.ts';
 
 const scheme = 's3://';
+export const privateMode = 0o700;
 
 /** The settings and keys needed to access a destination. */
 export interface StoreAccess {
@@ -25,6 +26,8 @@ export interface StoreAccess {
   readonly identities?: readonly string[];
   /** Returns true if a large file in a directory is synced while it is written. */
   readonly syncsOften?: () => boolean;
+  /** Returns the permissions of the directory that holds the data. By default, it is private. */
+  readonly dataMode?: () => number;
 }
 
 export function openStore(
@@ -32,6 +35,7 @@ export function openStore(
   destination: string,
   {
     directive = () => '',
+    dataMode = () => privateMode,
     identities = [],
     recipients = () => [],
     syncsOften = () => true,
@@ -39,9 +43,10 @@ export function openStore(
 ): BackupStore {
   const { clock, disk, host, encryption, mount = new DiskMount(disk) } = platform;
   const root = absolutePath(host.currentDirectory(), destination);
+  const mode = (): number => privateMode | (dataMode() & 0o077);
   const store = destination.startsWith(scheme)
     ? new S3Store(platform, directive, destination.slice(scheme.length))
-    : new DirectoryStore({ mount, clock, root, syncsOften });
+    : new DirectoryStore({ mount, clock, root, syncsOften, mode });
   if (encryption === undefined) return store;
   return new EncryptedStore({ store, disk, encryption, recipients, identities });
 }

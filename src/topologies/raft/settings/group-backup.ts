@@ -80,6 +80,10 @@ export class GroupBackup implements SettingOwner {
     return `${group.slice(0, tagDigits)} ${nowMs} empty ${clone.from}`;
   }
 
+  get directory(): string {
+    return this.#raft.storage.snapshots.pathOf('');
+  }
+
   get term(): number {
     return this.#raft.consensus.term;
   }

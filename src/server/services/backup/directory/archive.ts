@@ -114,14 +114,14 @@ export class Archive {
     });
   }
 
-  /** Moves old change files out of the server's directory at `path`. */
-  update(path: string, archiving: Archiving, done: Done<undefined>): void {
+  /** Moves old change files out of the server's directory. */
+  update(where: MountRequest<'mkdir'>, archiving: Archiving, done: Done<undefined>): void {
     const before = nameFrom(archiving.beforeMs);
-    const request = { path, before, pattern: changeFile.source, directory: hourDirectory };
+    const request = { ...where, before, pattern: changeFile.source, directory: hourDirectory };
     this.#mount.call('distribute', request, (hasMore) => {
       if (hasMore instanceof Failure) done(hasMore);
-      else if (hasMore) this.update(path, archiving, done);
-      else this.#removeEmpty(rootOf(path), nameFrom(archiving.expiredMs), done);
+      else if (hasMore) this.update(where, archiving, done);
+      else this.#removeEmpty(rootOf(where.path), nameFrom(archiving.expiredMs), done);
     });
   }
 

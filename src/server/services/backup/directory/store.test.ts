@@ -21,6 +21,9 @@ test('tidying spares the records that a server writes during its first listing',
     soon: (run: () => void) => run(),
     after: () => ({ cancel() {} }),
   } as unknown as Clock;
-  new DirectoryStore({ mount, clock, root: '/to', syncsOften: () => true }).tidy('one', () => {});
+  new DirectoryStore({ mount, clock, root: '/to', syncsOften: () => true, mode: () => 0o700 }).tidy(
+    'one',
+    () => {},
+  );
   assert.deepEqual(removed, ['/to/one/a.aof.age.part', '/to/one/a.rdb.part']);
 });

@@ -18,6 +18,7 @@ import { TimedMount } from '../transfer/timed-mount.ts';
 import { Archive, archivedName, isMissing } from './archive.ts';
 
 const partial = '.part';
+const executeBits = 0o111;
 /** A shard's slots, its cluster and a group's settings may be written during the first listing. */
 const partialRecord = /\.(slots|shard|settings)(\.age)?\.part$/;
 /** Each batch of a listing costs a pass over the whole directory. */
@@ -32,6 +33,8 @@ export interface DirectoryOptions {
   /** An absolute path. */
   readonly root: string;
   readonly syncsOften: () => boolean;
+  /** The permissions of new directories. New files get them without the execute bits. */
+  readonly mode: () => number;
 }
 
 /** A file that is being written. */
@@ -80,7 +83,8 @@ export class DirectoryStore implements BackupStore {
   }
 
   archive(directory: string, archiving: Archiving, done: Done<undefined>): void {
-    this.#archive.update(`${this.#root}/${directory}`, archiving, done);
+    const mode = this.#options.mode();
+    this.#archive.update({ path: `${this.#root}/${directory}`, mode }, archiving, done);
   }
 
   tidy(directory: string, done: Done<undefined>): void {
@@ -154,14 +158,16 @@ export class DirectoryStore implements BackupStore {
    * backup disk is not mounted.
    */
   #create(path: string, done: Done<undefined>): void {
-    this.#mount.call('create', { path }, (failed) => {
+    const mode = this.#options.mode();
+    const file = { path, mode: mode & ~executeBits };
+    this.#mount.call('create', file, (failed) => {
       if (!isMissing(failed) || !path.startsWith(`${this.#root}/`)) {
         done(failed);
         return;
       }
-      this.#mount.call('mkdir', { path: path.slice(0, path.lastIndexOf('/')) }, (unmade) => {
+      this.#mount.call('mkdir', { path: path.slice(0, path.lastIndexOf('/')), mode }, (unmade) => {
         if (unmade === undefined || unmade.code === 'EEXIST')
-          this.#mount.call('create', { path }, done);
+          this.#mount.call('create', file, done);
         else if (!isMissing(unmade)) done(unmade);
         else done(new Failure('ENOENT', `${unmade.message}: ${this.#root} does not exist`));
       });
