@@ -71,7 +71,7 @@ class Site extends SimServer {
     else this.bucket.files.set(`one/${name}`, new Uint8Array(0));
   }
 
-  /** Stores files as 0.3.0 does, with hourly snapshots. Returns the change files. */
+  /** Stores files without an archive or index, with hourly snapshots. Returns the change files. */
   addHistory(hours: number, filesPerHour: number): string[] {
     const startMs = Math.floor(this.world.wallMs) - hours * hourMs - 200_000;
     return Array.from({ length: hours * filesPerHour }, (_, i) => {
@@ -192,23 +192,6 @@ test('a listing has each change file once while the files move, or if one is in 
   assert(!site.namesIn(`/changes/${hour}`).includes(history[0]));
 });
 
-test('a stream whose changes are all archived gets the handover file that 0.3.0 needs', () => {
-  const site = new Site('/backups');
-  site.addHistory(3, 4);
-  const other = { atMs: Math.floor(site.world.wallMs) - 50 * 60_000, number: 1, keys: 1 };
-  const marked = () => site.namesIn('').filter((name) => name.endsWith(`${stream}-0.handover`));
-  site.add(snapshotName({ ...other, stream: 'bbbbbbbb' }));
-  site.backUp();
-  assert.deepEqual(marked(), []);
-  site.advance(35 * 60_000);
-  for (let i = 0; i < 2; i++) {
-    site.ask('BGBACKUP');
-    site.advance(5000);
-    assert(!site.namesIn('').some((name) => name.includes(stream) && name.endsWith('.aof')));
-    assert.equal(marked().length, 1);
-  }
-});
-
 test('a directory that was copied to a bucket is read with its archive', () => {
   const site = new Site('s3://bucket');
   const history = site.addHistory(2, 4);
@@ -233,7 +216,6 @@ test('archived changes are restored, and the latest data needs none of them', ()
     site.advance(5000);
     return second;
   });
-  // These are the files that 0.3.0 sees.
   const recent = backupFiles(site.namesIn('').map((name) => ({ name, sizeBytes: 1 })));
   const latest = planFor(recent, undefined);
   assert(!(latest instanceof Failure) && recoveryPointMs(latest) > site.world.wallMs - 10_000);

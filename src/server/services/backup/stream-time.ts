@@ -6,7 +6,7 @@
  *   PING "starling:at 1782050405000" ∙ SET a 1 ∙ SET b 2 ∙ PING "starling:at 1782050406000" ∙ …
  *
  * (1) When a time mark arrives, every change that was made before that time has already arrived.
- * (2) If the primary sends no time marks, like Redis and Valkey, the replica uses its own clock.
+ * (2) Redis and Valkey send no time marks, so their replicas use their own clocks.
  */
 import type { StreamClock } from '../../../database/engine/feed.ts';
 import { appliesStream, type BackupHost } from './host.ts';

@@ -6,11 +6,8 @@
  *
  * (1) The outline (`outline.ts`) is read whole at the first pass, and whenever another server or an
  *     operator may have changed its older part.
- * (2) The change files since the snapshot before the latest are not archived. Version 0.3.0 does
- *     not know the archive, and needs them to stand by, to fill gaps and to restore the latest
- *     data.
- * (3) Version 0.3.0 prunes the first snapshot of a stream unless it sees a change file or a
- *     handover file of that stream. A stream gets the latter before its last changes are archived.
+ * (2) The change files since the snapshot before the latest are not archived, so that standby
+ *     servers find them with one listing.
  */
 
 import { dayMs } from '../../../../common/base/calendar.ts';
@@ -20,7 +17,7 @@ import { hasChangeLog } from '../catalog.ts';
 import { emptyRestarts, isWriteBefore, type SnapshotPair } from '../collapse.ts';
 import { outdatedSettings, settingsFiles } from '../group-files.ts';
 import { type BackupDirectory, changesUpTo, listSome, nameFrom } from '../listing.ts';
-import { type BackupFile, handoverName, parseName, stamp, timeOfName } from '../names.ts';
+import { type BackupFile, parseName, stamp, timeOfName } from '../names.ts';
 import { archivedAgeMsMin, type Scan, type StoredFile } from '../store.ts';
 import { afterIndex, listOutline, periodsBetween, updateIndex } from './outline.ts';
 import { planPruning, type Retention } from './retention.ts';
@@ -77,41 +74,10 @@ export class Pruner {
     );
     if (store.archive === undefined || base === undefined || this.#isArchiving) return;
     this.#isArchiving = true;
-    const ended: Done<undefined> = (failure) => {
+    store.archive(directory, { beforeMs: base.atMs, expiredMs: this.#fromMs }, (failure) => {
       this.#isArchiving = false;
       if (failure !== undefined) failed(failure);
-    };
-    this.#markEndedStreams(base.atMs, (unmarked) => {
-      if (unmarked !== undefined) ended(unmarked);
-      else store.archive?.(directory, { beforeMs: base.atMs, expiredMs: this.#fromMs }, ended);
     });
-  }
-
-  /** See (3). */
-  #markEndedStreams(beforeMs: number, done: Done<undefined>): void {
-    const { directory, store } = this.#where;
-    const files = parsed(this.#outline).filter(({ is }) => is !== 'slots');
-    const lastFiles = new Map(files.filter(hasChangeLog).map((file) => [file.stream, file]));
-    const unmarked = [...lastFiles.values()].filter(
-      ({ atMs, is }) => is === 'snapshot' && atMs >= this.#fromMs && atMs < beforeMs,
-    );
-    const run = ({ atMs, stream }: BackupFile, next: Done<undefined>): void => {
-      // The file is too old for the next update of the outline to find.
-      this.#readMs = undefined;
-      store.put(directory, handoverName({ atMs: atMs + 1, stream }), new Uint8Array(0), next);
-    };
-    const listed: Done<readonly StoredFile[]> = (recent) => {
-      if (recent instanceof Failure) {
-        done(recent);
-        return;
-      }
-      const changes = parsed(recent).filter(({ is }) => is === 'changes');
-      const active = new Set(changes.map(({ stream }) => stream));
-      const ended = unmarked.filter(({ stream }) => !active.has(stream));
-      forEachParallel(ended, { atOnce: 1, run }, done);
-    };
-    if (unmarked.length === 0) done(undefined);
-    else listSome(this.#where, { after: nameFrom(beforeMs) }, listed);
   }
 
   #index(files: readonly BackupFile[], done: Done<undefined>): void {
