@@ -49,6 +49,7 @@ import { WritePace } from './persistence/write-pace.ts';
 import { type Peers, Runtime, type RuntimeOptions } from './runtime.ts';
 import { Scripting } from './scripting.ts';
 import { Backups } from './services/backup/backups.ts';
+import { historyMark } from './services/backup/history/provenance.ts';
 import { cutMark } from './services/backup/names.ts';
 import { StallMonitor } from './services/journal/stall-monitor.ts';
 import { Shutdown } from './shutdown.ts';
@@ -145,6 +146,7 @@ export class Server extends Runtime {
   #readAnnotation(text: string): boolean {
     const { backups, replication } = this;
     if (text.startsWith(cutMark)) backups.cutAt(text.slice(cutMark.length));
+    else if (text.startsWith(historyMark)) backups.applyHistory(text.slice(historyMark.length));
     else if (text.startsWith(timeMark)) backups.time.applyMark(text.slice(timeMark.length));
     else if (text.startsWith(positionMark)) this.loading.position = text.slice(positionMark.length);
     else {

@@ -15,8 +15,8 @@ import { noField, noTime } from '../../storage/values/hash.ts';
 import { firstExpiryMs } from '../../storage/values/timed-root.ts';
 import type { Handler } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
-import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
 import { requireOnReplicas } from '../engine/gates/replica-support.ts';
+import { RequestBuilder } from '../engine/large-requests/request-builder.ts';
 import { fail } from '../engine/reply-error.ts';
 import {
   type FieldRange,

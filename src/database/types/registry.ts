@@ -14,8 +14,8 @@ import {
   type SubcommandRow,
 } from '../engine/command.ts';
 import type { CommandDoc } from '../engine/command-doc.ts';
-import { addModule } from '../engine/modules.ts';
 import { requireOnReplicas } from '../engine/gates/replica-support.ts';
+import { addModule } from '../engine/modules.ts';
 import { addTypeCodec } from '../persistence/type-codecs.ts';
 import { arrayType } from './array/descriptor.ts';
 import { bloomType } from './bloom/descriptor.ts';

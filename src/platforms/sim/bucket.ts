@@ -29,6 +29,9 @@ export class SimBucket {
   sortKeyOf = (key: string): string => key;
   /** If true, uploads fail because the storage is full. */
   isFull = false;
+  /** As in a bucket with a lock, or without the permission to delete. */
+  refusesOverwrites = false;
+  refusesDeletes = false;
   /** How far the bucket's clock is ahead of the server's clock. */
   skewMs = 0;
   /** The valid session token, or empty to accept any. */
@@ -111,6 +114,9 @@ export class SimBucket {
     // MinIO's error for a full disk.
     if (this.isFull && method === 'PUT') return refusal(507, 'XMinioStorageFull');
     if (query.has('uploads') || query.has('uploadId')) return this.#part(request, key, query);
+    const isLocked = method === 'PUT' ? this.refusesOverwrites : this.refusesDeletes;
+    if (isLocked && (method === 'PUT' || method === 'DELETE') && this.files.has(key))
+      return refusal(403, 'ObjectLockedByBucketPolicy');
     if (method === 'PUT') {
       const stored = body.slice();
       if (this.damages > 0) stored[stored.length >> 1] ^= 1;

@@ -4,6 +4,7 @@ import { spansOf } from '../../server/services/backup/catalog.ts';
 import { manyClustersCode, planCluster } from '../../server/services/backup/cluster/shard-plan.ts';
 import { brokenChains, describeChain } from '../../server/services/backup/gaps.ts';
 import { decodeSettings } from '../../server/services/backup/group-files.ts';
+import { ambiguityOf } from '../../server/services/backup/history/ambiguity.ts';
 import type { ChangesFile, SnapshotFile } from '../../server/services/backup/names.ts';
 import { Restore } from '../../server/services/backup/restore.ts';
 import { ChangesScan } from '../../server/services/backup/segment.ts';
@@ -43,7 +44,10 @@ export async function check(context: Context): Promise<number> {
       await checkBackup(context, source, { found, scratch });
     }
   });
-  const problem = await slotProblem(context, sources);
+  const ambiguity = ambiguityOf(sources)?.message;
+  if (ambiguity !== undefined)
+    found({ backup: '', status: 'bad', file: 'histories', problem: ambiguity });
+  const problem = ambiguity === undefined ? await slotProblem(context, sources) : undefined;
   if (problem !== undefined) found({ backup: '', status: 'bad', file: 'slot map', problem });
   const { length } = findings.filter(
     ({ status }) => status === 'bad' || (status === 'gap' && !options.allowsGaps),
@@ -117,7 +121,7 @@ async function slotProblem(
   sources: readonly BackupSource[],
 ): Promise<string | undefined> {
   const target = { second: undefined, named: undefined };
-  const all = namesOneBackup(context, sources) ? [] : sources;
+  const all = namesOneBackup(sources) ? [] : sources;
   const fitted = await outcome((done) => planCluster(all, target, done));
   if (fitted instanceof Failure && fitted.code === manyClustersCode) {
     context.report.warn('The destination holds several clusters, so their slots were not checked.');
@@ -125,7 +129,7 @@ async function slotProblem(
   try {
     const shards: Shard[] = [];
     for (const source of sources.filter(isShard)) shards.push(await readShard(source));
-    if (shards.length === 0 || namesOneBackup(context, sources)) return undefined;
+    if (shards.length === 0 || namesOneBackup(sources)) return undefined;
     const parts = planShards(shards, undefined);
     return parts instanceof Failure ? parts.message : undefined;
   } catch (error) {

@@ -58,15 +58,15 @@ export interface LocalServer {
  * Returns the backups in the destination. The destination may hold a single server's backup, or a
  * separate backup for each of several servers or shards.
  */
-export async function openSources({
-  options,
-  platform,
-}: Context): Promise<readonly BackupSource[]> {
+export async function openSources(
+  { options, platform }: Context,
+  second?: number,
+): Promise<readonly BackupSource[]> {
   const identities = required(identitiesIn(platform, options.identity));
   if (options.identity !== '' && identities.length === 0) {
     throw refusal(`The identity file ${options.identity} contains no keys`);
   }
-  const where = { destination: options.destination, identities };
+  const where = { destination: options.destination, identities, second };
   return required(await outcome((done) => findSources(platform, where, done)));
 }
 

@@ -1,15 +1,56 @@
 /** `starling-backup list`: the snapshots, and the periods that can be restored. */
+
 import { lastSecond, type Span, spansOf } from '../../server/services/backup/catalog.ts';
 import { brokenChains, describeChain } from '../../server/services/backup/gaps.ts';
-import { type BackupSource, isRaftShard, secondText } from '../../server/services/backup/source.ts';
+import { ambiguityOf, describeHistory } from '../../server/services/backup/history/ambiguity.ts';
+import type { HistoryTree } from '../../server/services/backup/history/tree.ts';
+import { sizeText } from '../../server/services/backup/size-text.ts';
+import {
+  type BackupSource,
+  isRaftShard,
+  pointText,
+  secondText,
+} from '../../server/services/backup/source.ts';
 import { type Context, openSources } from './context.ts';
-import { type Report, sizeText, totalSize } from './report.ts';
+import { type Report, totalSize } from './report.ts';
 import { isShard } from './shards.ts';
 
 export async function list(context: Context): Promise<number> {
   const sources = await openSources(context);
   const backups = sources.map((source) => listBackup(source, context.report));
-  return context.report.finish({ backups });
+  const trees = new Map(sources.map(({ history }) => [history?.tree, history?.name]));
+  const histories = [...trees].flatMap(([tree, name = '']) =>
+    tree ? listHistories(name, tree, context.report) : [],
+  );
+  const ambiguity = ambiguityOf(sources);
+  if (ambiguity !== undefined) context.report.warn(ambiguity.message.replace(/:\n.*\n/s, '. '));
+  return context.report.finish({ backups, histories });
+}
+
+/** Leaves out a history that only leads up to another. */
+function listHistories(backup: string, tree: HistoryTree, report: Report): object[] {
+  const heads = tree.heads();
+  const parents = new Set(tree.stored.map(({ parent }) => parent));
+  const leaves = tree.stored.filter((one) => !parents.has(one.id) || heads.includes(one));
+  const continued = new Set(leaves.flatMap((one) => tree.succession(one).slice(1)));
+  const histories = tree.stored.filter((one) => !continued.has(one));
+  if (histories.length > 1) report.line(`Histories of ${backup}:`);
+  return histories.map((history) => {
+    const { firstMs, hosts, id, keys, lastMs, sizeBytes } = history;
+    const isCurrent = heads.includes(history);
+    if (histories.length > 1)
+      report.line(`  ${describeHistory(history)}${isCurrent ? '' : ' (replaced)'}`);
+    return {
+      backup,
+      id,
+      from: pointText(firstMs),
+      to: pointText(lastMs),
+      keys,
+      sizeBytes,
+      hosts,
+      isCurrent,
+    };
+  });
 }
 
 function listBackup(source: BackupSource, report: Report): object {

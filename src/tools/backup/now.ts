@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Failure } from '../../common/platform/failure.ts';
 import { Info } from '../../common/replies/info.ts';
 import { parseMemberAddress } from '../../database/engine/config/directives/raft.ts';
+import { sizeText } from '../../server/services/backup/size-text.ts';
 import { secondText } from '../../server/services/backup/source.ts';
 import { addressText, type NodeAddress } from '../client/address.ts';
 import type { Deployment } from '../client/deployment.ts';
@@ -14,7 +15,6 @@ import { infoOf } from '../client/node-client.ts';
 import { refusal, required } from '../client/refusal.ts';
 import type { Context } from './context.ts';
 import { openDeployment } from './context.ts';
-import { sizeText } from './report.ts';
 
 const pollMs = 100;
 /** The maximum number of nodes to examine while looking for the node that makes the backups. */

@@ -18,6 +18,7 @@ import {
   type ClusterTarget,
   planCluster as fitShards,
 } from '../../server/services/backup/cluster/shard-plan.ts';
+import { ambiguityOf } from '../../server/services/backup/history/ambiguity.ts';
 import {
   type BackupSource,
   gapAfter,
@@ -59,14 +60,14 @@ const incidentSeconds = 60;
 export async function planRecovery(context: Context): Promise<readonly Part[]> {
   const { options } = context;
   const { second, sources } = await awaitTarget(context, isSearch(context));
+  required(ambiguityOf(sources));
   if (sources.some(isRaftShard)) {
     const parts = await planRaftCluster(context, sources, second);
     if (parts !== undefined) return parts;
   }
   if (options.shard !== '') throw refusal('--shard needs the backup of a cluster of Raft groups');
   const shardSources = sources.filter(isShard);
-  const isCluster =
-    shardSources.length > 0 && options.into !== '' && !namesOneBackup(context, sources);
+  const isCluster = shardSources.length > 0 && options.into !== '' && !namesOneBackup(sources);
   if (isCluster) return planCluster(context, shardSources, second);
   if (shardSources.length > 1) {
     const { message } = severalBackups(options.destination, sources);
@@ -91,9 +92,8 @@ function isSearch({ options }: Context): boolean {
  * Returns true if the destination is the backup directory of one server, rather than the parent of
  * such directories.
  */
-export function namesOneBackup({ options }: Context, sources: readonly BackupSource[]): boolean {
-  const name = options.destination.split(/[\\/]/).findLast((part) => part !== '');
-  return sources.length === 1 && name === sources[0].directory;
+export function namesOneBackup(sources: readonly BackupSource[]): boolean {
+  return sources.length === 1 && sources[0].parent !== undefined;
 }
 
 function partAt(context: Context, source: ListedBackup, second: number | undefined): Part {

@@ -3,8 +3,10 @@
  * standard error, and so does the progress: as one line on a terminal, and otherwise as a new line
  * from time to time.
  */
+
 import { unicodeText } from '../../common/base/byte-text.ts';
 import { latin1Bytes } from '../../common/base/bytes.ts';
+import { sizeText } from '../../server/services/backup/size-text.ts';
 import type { BackupSource } from '../../server/services/backup/source.ts';
 import { withProgress } from '../../server/services/backup/transfer/progress.ts';
 import { formatStandard } from '../cli/format.ts';
@@ -83,12 +85,6 @@ export class Report {
     );
     return { ...source, store };
   }
-}
-
-export function sizeText(bytes: number): string {
-  if (bytes < 1000) return `${bytes} B`;
-  const power = Math.min(4, Math.floor(Math.log10(bytes) / 3));
-  return `${(bytes / 1000 ** power).toFixed(1)} ${'kMGT'[power - 1]}B`;
 }
 
 export function totalSize(files: readonly { readonly sizeBytes: number }[]): number {

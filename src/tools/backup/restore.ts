@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { unicodeText } from '../../common/base/byte-text.ts';
 import { Failure } from '../../common/platform/failure.ts';
 import { changeId } from '../../server/services/backup/change-search.ts';
-import { collapseWarning } from '../../server/services/backup/collapse.ts';
+import { originPath, writeOriginFile } from '../../server/services/backup/history/origin-file.ts';
 import { Restore } from '../../server/services/backup/restore.ts';
 import { pointText } from '../../server/services/backup/source.ts';
 import { privateMode } from '../../server/services/backup/stores.ts';
@@ -36,11 +36,6 @@ export async function restore(context: Context): Promise<number> {
     context.report.warn(
       "The Raft group's users and shared directives are not restored. To restore them too, start a new group with restore-from.",
     );
-  }
-  const isNewest = context.options.to === '' && context.options.before === '';
-  for (const { plan, source } of isNewest ? parts : []) {
-    const warning = collapseWarning(source.files, plan, '--to');
-    if (warning !== undefined) context.report.warn(`${source.directory}: ${warning}`);
   }
   if (context.options.into === '') return toDirectory(context, parts[0]);
   return intoServer(
@@ -79,6 +74,12 @@ async function toDirectory(context: Context, part: Part): Promise<number> {
     const path = `${directory}/dump.rdb`;
     required(await outcome<undefined>((done) => reader(context, part).toFile(path, done)));
   } else await writeLog(context, part, directory);
+  // A server that backs this data up to the same place continues from the restored history.
+  const { history } = part.source;
+  if (history !== undefined) {
+    const origin = { ...history.beginning, id: history.own.id };
+    required(writeOriginFile(platform.disk, originPath(directory), { origin }));
+  }
   report.line(`Restored to ${describePoint(part)}. Start a server with it:`);
   report.line(`  starling-server --dir ${directory}${isSnapshot ? '' : ' --appendonly yes'}`);
   return report.finish({

@@ -58,12 +58,13 @@ export async function awaitTarget(context: Context, needsNow: boolean): Promise<
   if (endMs > platform.clock.nowMs() + aheadMsMax) {
     throw refusal(`${secondText(second)} is in the future`);
   }
-  return { second, sources: await awaitUploads(context, endMs) };
+  return { second, sources: await awaitUploads(context, endMs, second) };
 }
 
 async function awaitUploads(
   context: Context,
   untilMs: number | 'now',
+  second?: number,
 ): Promise<readonly ListedBackup[]> {
   const { clock } = context.platform;
   const startMs = clock.nowMs();
@@ -73,7 +74,7 @@ async function awaitUploads(
     const listed: ListedBackup[] = [];
     const listedMs = clock.nowMs();
     let isWaiting = false;
-    for (const source of await openSources(context)) {
+    for (const source of await openSources(context, second)) {
       const watch = watches.get(source.directory) ?? new UploadWatch(wantedMs, untilMs === 'now');
       watches.set(source.directory, watch);
       const dueMs = await watch.update(source, listedMs);

@@ -21,7 +21,10 @@ export interface RaftHost extends ReplicationHost {
     readonly isNeeded: boolean;
     firstPass(successor: Successor): CopyPass;
   };
-  readonly backups: ReplicationHost['backups'] & { interrupt(reason: string): void };
+  readonly backups: ReplicationHost['backups'] & {
+    readonly provenance: { readonly groupSource: string | undefined };
+    interrupt(reason: string): void;
+  };
   readonly scripting: ReplicationHost['scripting'] & {
     readonly scripts: Scripts;
     readonly runner: ScriptRunner;

@@ -9,8 +9,8 @@ import { hasTimes } from '../../../storage/values/timed-root.ts';
 import { types } from '../../../storage/values/value.ts';
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
-import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { requireOnReplicas } from '../../engine/gates/replica-support.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import {
   type FieldRange,

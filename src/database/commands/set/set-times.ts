@@ -11,8 +11,8 @@ import { eventClasses } from '../../../storage/keyspace/events.ts';
 import { noTime } from '../../../storage/values/hash.ts';
 import { types } from '../../../storage/values/value.ts';
 import type { Context } from '../../engine/context.ts';
-import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { requireOnReplicas } from '../../engine/gates/replica-support.ts';
+import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail } from '../../engine/reply-error.ts';
 import {
   type FieldRange,

@@ -184,6 +184,10 @@ export class DataFiles {
     if (found !== undefined) this.#own.set(path, found.fingerprint);
   }
 
+  get isRdbOwn(): boolean {
+    return this.rdb?.fingerprint === this.#own.get(this.rdbPath);
+  }
+
   /** Has the file that start-up loaded kept when it is replaced, unless that has happened. */
   keepLoaded(): void {
     if (this.#start.loads === 'aof') this.keepsAof = true;

@@ -8,7 +8,9 @@ import type { Platform } from '../../../common/platform/platform.ts';
 import type { Server } from '../../../server/server.ts';
 import { backupFiles, planRestore } from '../../../server/services/backup/catalog.ts';
 import { secondText } from '../../../server/services/backup/source.ts';
+import { listedIds } from '../backup/testing.ts';
 import { SimBucket } from '../bucket.ts';
+import { SimServer } from '../testing.ts';
 import { Group } from './group.ts';
 import { RaftMember } from './member.ts';
 import { digestOn, infoOf, Outsider } from './outsider.ts';
@@ -368,23 +370,48 @@ for (const release of ['this', 'an earlier']) {
     const bucket = new SimBucket(1);
     liveOnce(bucket, [...shop, ...configured]);
     for (const name of release === 'this' ? [] : [...bucket.files.keys()]) {
-      if (name.endsWith('.settings')) bucket.files.delete(name);
+      if (/\.settings$|\.history_/.test(name)) bucket.files.delete(name);
     }
     const names = [...bucket.files.keys()];
-    const group = groupOn(bucket, 2, [...shop, '--enable-protected-configs', 'yes']);
+    const group = groupOn(bucket, 2, shop);
     for (let round = 0; round < 2; round++) {
       new Writer(group).run(20);
-      assert.match(infoOf(group, group.leader).backup_error, /^shop holds the backup of another/);
-      assert.match(String(group.ask(group.leader, 'BGBACKUP')), /another group/);
+      assert.equal(infoOf(group, group.leader).backup_health, 'ok');
       group.ask(group.leader, 'RAFT', 'TRANSFER');
     }
-    assert.match(group.leader.machine.lines.join(), /Backup refused: shop holds/);
-    assert.deepEqual([...bucket.files.keys()], names);
-    group.ask(group.leader, 'CONFIG', 'SET', 'backup-name', 'shop2');
-    group.advance(3000);
-    assert.equal(infoOf(group, group.leader).backup_health, 'ok');
+    assert(names.every((name) => bucket.files.has(name)));
+    const [first] = choices(bucket, group);
+    assert.equal(first.ask('GET', 'order:1'), 'paid');
   });
 }
+
+/** Asserts that a restore refuses, and starts a server from each of the two histories. */
+function choices(bucket: SimBucket, group: Group): Outsider[] {
+  const from = [...s3, '--restore-from', 's3://bucket/shop'];
+  const server = new SimServer(1);
+  server.start(from, withWeb(bucket));
+  assert(!server.isReady());
+  const ids = listedIds(server.machine.lines.join('\n'));
+  assert.equal(ids.length, 2, server.machine.lines.at(-1));
+  return ids.map(
+    (id) => new Outsider(group, id, from.with(-1, `s3://bucket/shop@${id}`), withWeb(bucket)),
+  );
+}
+
+test("a restore drill under the group's own backup name does not stop its backup", () => {
+  const bucket = new SimBucket(1);
+  const production = groupOn(bucket, 1, restoring);
+  new Writer(production).run(5);
+  production.advance(95_000);
+  const drill = groupOn(bucket, 2, restoring);
+  drill.ask(drill.leader, 'SET', 'log', 'drill');
+  drill.advance(10_000);
+  new Writer(production).run(90);
+  production.advance(5000);
+  assert.equal(infoOf(production, production.leader).backup_health, 'ok');
+  const logs = choices(bucket, production).map((server) => server.ask('GET', 'log'));
+  assert.deepEqual(logs, ['x'.repeat(95), 'drill']);
+});
 
 test('a recovered group takes the backup over, and leaves the lost writes restorable', () => {
   const bucket = new SimBucket(1);
@@ -401,10 +428,14 @@ test('a recovered group takes the backup over, and leaves the lost writes restor
   assert.match(String(group.ask(survivor, 'RAFT', 'RECOVER', 'FORCE')), /now a new group/);
   group.advance(90_000);
   writer.verify(bucket, new Prng(1));
+  const from = [...s3, '--restore-from', 's3://bucket/shop'];
+  const restored = new Outsider(group, 'latest', from, withWeb(bucket));
+  assert.equal(digestOn(restored), digestOn(survivor));
+  // The other members are a majority of the former group, and continue its history.
   for (const member of others) member.boot();
-  group.advance(5000);
-  for (const { machine } of others) assert.match(machine.lines.join(), /Backup refused/);
+  group.advance(20_000);
   assert.equal(infoOf(group, survivor).backup_health, 'ok');
+  assert.deepEqual(choices(bucket, group).map(digestOn), [others[0], survivor].map(digestOn));
 });
 
 test('a restored group continues the backup within seconds', () => {

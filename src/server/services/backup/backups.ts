@@ -17,8 +17,10 @@ import { timeMark } from '../../../database/engine/feed.ts';
 import { skewMsMax } from './change-buffer.ts';
 import { ChangeSender } from './change-sender.ts';
 import { Continuity } from './continuity.ts';
-import { GroupClaim } from './group-claim.ts';
+import { GroupSettings } from './group-settings.ts';
 import { type BackupActivity, BackupHealth, type BackupRole } from './health.ts';
+import { lookUpHistory } from './history/lookup.ts';
+import { Provenance } from './history/provenance.ts';
 import { appliesStream, type BackupHost } from './host.ts';
 import { ListingSchedule } from './listing-schedule.ts';
 import { isMark } from './names.ts';
@@ -26,7 +28,7 @@ import { findLogEnd } from './resumption.ts';
 import { Snapshotter } from './snapshotter.ts';
 import { accessOf, isDirectory, openStore, privateMode } from './stores.ts';
 import { StreamTime } from './stream-time.ts';
-import { noStream, sharedDirectory, Target } from './target.ts';
+import { sharedDirectory, Target } from './target.ts';
 
 /** If any of these directives changes, the destination is opened and listed again. */
 const destinationDirectives = [
@@ -61,13 +63,14 @@ export class Backups implements BackupActivity {
   unsent: string | undefined;
   readonly snapshotter: Snapshotter;
   readonly time: StreamTime;
+  readonly provenance: Provenance;
   readonly #server: BackupHost;
   readonly #continuity: Continuity;
   readonly #listings: ListingSchedule;
   #target: Target | undefined;
   #sender: ChangeSender | undefined;
-  /** Undefined outside Raft mode, and until the group has version 2. */
-  #claim: GroupClaim | undefined;
+  /** Undefined outside Raft mode. */
+  #settings: GroupSettings | undefined;
   #isListing = false;
   #awaitsIdle = false;
   #unblockedUs = 0;
@@ -77,6 +80,7 @@ export class Backups implements BackupActivity {
   constructor(server: BackupHost) {
     this.#server = server;
     this.time = new StreamTime(server);
+    this.provenance = new Provenance(server);
     this.#continuity = new Continuity(server, this.time, (mark) => this.#cut(mark));
     this.#listings = new ListingSchedule(server);
     this.snapshotter = new Snapshotter(server, {
@@ -111,8 +115,8 @@ export class Backups implements BackupActivity {
     return this.#sender;
   }
 
-  get claimError(): string | undefined {
-    return this.#claim?.error;
+  get settingsError(): string | undefined {
+    return this.#settings?.error;
   }
 
   get role(): BackupRole {
@@ -184,7 +188,7 @@ export class Backups implements BackupActivity {
   #requestRefusal(): string | undefined {
     const { link } = this.#server.replication;
     if (!this.isOn) return 'Backups are not enabled: backup-to is not set';
-    if (this.claimError !== undefined && this.#sender === undefined) return this.claimError;
+    if (this.settingsError !== undefined && this.#sender === undefined) return this.settingsError;
     if (link !== undefined && link.state !== 'connected') {
       return 'The replica has no link to its primary, so its data may be out of date';
     }
@@ -211,7 +215,7 @@ export class Backups implements BackupActivity {
     if (this.#sender?.hasBase === true) this.#sender.endComplete();
     else this.#sender?.end();
     this.#sender = undefined;
-    this.#claim = undefined;
+    this.#settings = undefined;
     this.#continuity.end();
     const open = (): Target =>
       new Target(
@@ -242,6 +246,7 @@ export class Backups implements BackupActivity {
     if (this.snapshotter.request === 'waiting' && this.#requestRefusal() !== undefined)
       this.snapshotter.request = 'err';
     if (engine.isLoading || !replication.hasData) return;
+    this.provenance.tick(this.isOn);
     if (this.#target === undefined) {
       if (replication.isRaftMember) this.#markForReplicas();
       return;
@@ -252,8 +257,10 @@ export class Backups implements BackupActivity {
     if (shard?.backup.isOutside === true) return;
     if (isGrouped && this.#target.directory !== sharedDirectory(this.#server, name))
       this.#openDestination();
+    if (!this.#knowsHistory(this.#target)) return;
     const target = this.#target;
-    if (!this.#mayUse(target)) return;
+    this.#storeSettings(target);
+    if (target.rivals.tick()) this.requestSnapshot();
     const everySeconds = config.integer('backup-changes-every');
     if (this.#resumes(target)) return;
     const hasChanged = this.#takeChanged();
@@ -281,7 +288,10 @@ export class Backups implements BackupActivity {
     if (this.#sender !== undefined) target.uploadSlots(this.#sender.id);
     if (this.#isBusy || this.snapshotter.isRunning) return;
     if (this.isUnassigned && this.snapshotter.request !== 'waiting') return;
-    if (target.listedUs !== undefined) this.#snapshotIfDue(target, everySeconds > 0);
+    // A replica that connects to this server's primary finds the history by its replication ID.
+    const isUnrecorded = this.#sender !== undefined && !target.history.isEntered;
+    if (isUnrecorded && this.snapshotter.mayRetry) this.#enter(target);
+    else if (target.listedUs !== undefined) this.#snapshotIfDue(target, everySeconds > 0);
     else if (this.snapshotter.mayRetry) this.#list(target);
   }
 
@@ -316,22 +326,61 @@ export class Backups implements BackupActivity {
     return new ChangeSender({ server: this.#server, time, store, directory, id, awaitsBase });
   }
 
-  /** Returns false while the directory is, or may be, that of another Raft group. */
-  #mayUse(target: Target): boolean {
-    const group = this.#server.raft?.settings.backup;
-    const origin = group?.origin;
-    if (group === undefined || origin === undefined) return true;
-    target.foundedMs = origin.foundedMs;
-    this.#claim ??= new GroupClaim(this.#server, target, origin.tag);
-    // RAFT RECOVER starts another history. Joined to the former one, it would hide the lost writes.
-    if (this.#claim.tag !== origin.tag) this.#continuity.uploadBuffer(target);
-    this.#claim.tick(group, origin);
-    const { verdict } = this.#claim;
-    if (verdict === 'allowed' || (verdict === 'unknown' && this.#sender !== undefined)) return true;
+  /** Returns false while the history of the data is unknown. It may replace the target. */
+  #knowsHistory(target: Target): boolean {
+    const { provenance } = this;
+    if (provenance.isSettled) {
+      this.#joinHistory(false);
+      return true;
+    }
+    // The changes before RAFT RECOVER belong to the former history.
+    if (this.#server.replication.isRaftMember) this.#continuity.uploadBuffer(target);
     this.#endStream();
-    this.#continuity.end();
-    if (verdict === 'refused') this.#markForReplicas();
+    this.#markForReplicas();
+    const { epoch, question } = provenance;
+    if (question === undefined || this.#isListing || !this.snapshotter.mayRetry) return false;
+    const ended = this.#beginListing(target);
+    lookUpHistory(this.#server, { question, target }, (origin) => {
+      ended(origin instanceof Failure ? origin : undefined);
+      if (origin instanceof Failure || target !== this.#target) return;
+      this.#server.event(() => {
+        if (epoch === provenance.epoch) this.#joinHistory(provenance.answer(origin));
+      });
+    });
     return false;
+  }
+
+  /** Handles the primary's announcement of its history. */
+  applyHistory(text: string): void {
+    this.#joinHistory(this.provenance.applyMark(text));
+  }
+
+  /** Makes the target that of the data's history. `withdraws` if the former was a false start. */
+  #joinHistory(withdraws: boolean): void {
+    const { isSettled, origin } = this.provenance;
+    const former = this.#target?.history;
+    if (former === undefined || origin === undefined || !isSettled) return;
+    if (former.origin !== undefined && former.origin.id !== origin.id) {
+      const { log } = this.#server;
+      log.write('notice', `The backup continues as history ${origin.id}`);
+      if (withdraws)
+        former.withdraw(
+          origin,
+          (failed) => failed && log.write('warning', `Backup failed: ${failed.message}`),
+        );
+      // The latest changes may be those of the new history.
+      this.#endStream();
+      this.#openDestination();
+    }
+    this.#target?.history.join(origin);
+  }
+
+  #storeSettings(target: Target): void {
+    const group = this.#server.raft?.settings.backup;
+    const tag = group?.origin?.tag;
+    if (group === undefined || tag === undefined) return;
+    this.#settings ??= new GroupSettings(this.#server, target);
+    this.#settings.tick(group, tag);
   }
 
   /** Returns true if the data has changed since the last call. */
@@ -377,7 +426,10 @@ export class Backups implements BackupActivity {
   /** Recovers recent changes after the server has started from its AOF. */
   recall(): void {
     const isContinuous = this.#server.config.integer('backup-changes-every') > 0;
-    if (this.isOn && isContinuous) this.#continuity.recall();
+    // The changes of an earlier run belong to that run's history.
+    const { isContinued, isSettled } = this.provenance;
+    if (this.isOn && isContinuous && (isContinued || !isSettled)) this.#continuity.recall();
+    this.#joinHistory(false);
   }
 
   /**
@@ -430,7 +482,7 @@ export class Backups implements BackupActivity {
       return;
     }
     if (this.#isFollower || replication.groupSource?.isPartial === true) return;
-    if (this.#claim?.isStored === false) return;
+    if (this.#settings?.isStored === false) return;
     if (isContinuous && target.isCovered(nowMs, this.#sender?.id)) {
       if (this.#sender !== undefined) {
         log.write('notice', 'Another server uploads the change log for this data set');
@@ -451,7 +503,8 @@ export class Backups implements BackupActivity {
     // Without a change log, the snapshots from before and after a move do not fit together.
     const hasMoved = !isContinuous && shard?.backup.isOutdated === true && !shard.backup.isMoving;
     if (!this.snapshotter.isDue(target, this.time.snapshotMs, needsStream || hasMoved)) return;
-    if (engine.monotonicUs() - (target.listedUs ?? 0) > freshUsMax) this.#list(target);
+    if (!target.history.isEntered) this.#enter(target);
+    else if (engine.monotonicUs() - (target.listedUs ?? 0) > freshUsMax) this.#list(target);
     else if (isBlocked) this.#tickWhenIdle();
     else this.#startSnapshot(target, isContinuous);
   }
@@ -474,19 +527,28 @@ export class Backups implements BackupActivity {
 
   /** Lists the stored files of this server and of others that share its directory. */
   #list(target: Target): void {
+    const wantedMs = this.#continuity.fromMs ?? Number.POSITIVE_INFINITY;
+    const listed = this.#beginListing(target);
+    this.snapshotter.staging.measure(() =>
+      target.list(wantedMs - skewMsMax, this.#sender?.id, listed),
+    );
+  }
+
+  #enter(target: Target): void {
+    target.history.enter(this.#beginListing(target));
+  }
+
+  /** Begins a step that precedes a snapshot, and returns the function that ends it. */
+  #beginListing(target: Target): (failed: Failure | undefined) => void {
     this.#isListing = true;
     this.snapshotter.isStopping = false;
-    const wantedMs = this.#continuity.fromMs ?? Number.POSITIVE_INFINITY;
-    const listed = (failed: Failure | undefined): void =>
+    return (failed) =>
       this.#server.event(() => {
         this.#isListing = false;
         if (failed === undefined || target !== this.#target || this.snapshotter.isStopping) return;
         if (this.snapshotter.request === 'waiting') this.snapshotter.request = 'err';
         this.snapshotter.fail(failed.message);
       });
-    this.snapshotter.staging.measure(() =>
-      target.list(wantedMs - skewMsMax, this.#sender?.id, listed),
-    );
   }
 
   #startSnapshot(target: Target, isContinuous: boolean): void {
@@ -499,7 +561,7 @@ export class Backups implements BackupActivity {
     if (isContinuous) this.#sender ??= this.#newSender(target, target.newStream());
     this.snapshotter.start(target, {
       atMs: time.snapshotMs,
-      stream: this.#sender?.id ?? noStream,
+      stream: this.#sender?.id ?? target.idleStream,
       number: this.#sender?.cut() ?? 0,
       isBase: this.#sender?.hasBase === false,
     });
@@ -585,6 +647,7 @@ export class Backups implements BackupActivity {
   #stop(done: () => void): void {
     const { config, platform } = this.#server;
     const { snapshotter } = this;
+    if (this.isOn) this.provenance.save();
     snapshotter.isStopping = true;
     snapshotter.staging.release();
     const usesMount = [config.text('backup-to'), config.text('restore-from')].some(isDirectory);

@@ -100,8 +100,8 @@ function findSpans(files: readonly BackupFile[]): Span[] {
 }
 
 /** Returns false for a snapshot that was taken while the change log was off. */
-export function hasChangeLog({ stream }: BackupFile): boolean {
-  return !/^0+$/.test(stream);
+export function hasChangeLog({ number }: BackupFile): boolean {
+  return number > 0;
 }
 
 /**

@@ -301,7 +301,7 @@ export function sendRuns(
       else done(failed);
     });
   };
-  next(0);
+  target.history.enter((failed) => (failed === undefined ? next(0) : done(failed)));
 }
 
 function sendRun(target: Target, run: BufferedRun, done: Done<undefined>): void {

@@ -146,7 +146,7 @@ export class Continuity {
   /** Empties the buffer, uploading the changes that the store lacks. */
   uploadBuffer(target: Target, done = (): void => {}): boolean {
     const parts = this.#buffer.end();
-    if (parts.length < 2) return false;
+    if (parts.length < 2 || target.history.origin === undefined) return false;
     const after = stamp(parts[0].atMs - skewMsMax);
     this.#bufferUploads++;
     const end = (): void => {

@@ -9,17 +9,17 @@ import { trimEnds } from '../../../common/base/ascii.ts';
 import { fileLines } from '../../../common/base/byte-text.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import { pathIn } from '../../../database/persistence/rdb-file.ts';
-import type { BackupHost } from './host.ts';
+import type { ServiceHost } from './host.ts';
 
-function portOf({ config }: BackupHost): number {
+function portOf({ config }: ServiceHost): number {
   return config.integer('port') || config.integer('tls-port');
 }
 
-export function hostAndPort(server: BackupHost): string {
+export function hostAndPort(server: ServiceHost): string {
   return `${server.platform.host.hostname}-${portOf(server)}`;
 }
 
-export function defaultName(server: BackupHost): string {
+export function defaultName(server: ServiceHost): string {
   const { disk, host } = server.platform;
   const current = hostAndPort(server);
   // Servers with different ports may share a data directory.

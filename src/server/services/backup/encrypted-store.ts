@@ -89,8 +89,8 @@ export class EncryptedStore implements BackupStore {
     this.#inner.scan(directory, { ...scan, visit }, done);
   }
 
-  tidy(directory: string, done: Done<undefined>): void {
-    this.#inner.tidy(directory, done);
+  tidy(directory: string, isOwn: (name: string) => boolean, done: Done<undefined>): void {
+    this.#inner.tidy(directory, isOwn, done);
   }
 
   /** Returns undefined if encryption is off. */

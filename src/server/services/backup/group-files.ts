@@ -1,6 +1,6 @@
 /**
  * The `.settings` files in the backup of a Raft group; see docs/formats/backup.md. Each holds the
- * group's users and shared directives, and its name says whose backup the directory is:
+ * group's users and shared directives, and its name has the group's tag:
  *
  *   2026-12-21T14-00-00.125Z-9d41c07e-12.settings
  *                            group    term

@@ -29,8 +29,8 @@ export interface BackupActivity {
   /** True on a cluster node that has nothing to back up yet. */
   readonly isUnassigned: boolean;
   readonly sender: ChangeSender | undefined;
-  /** Why a Raft group cannot store its settings, or must not use the directory. */
-  readonly claimError: string | undefined;
+  /** Why a Raft group cannot store its settings. */
+  readonly settingsError: string | undefined;
   readonly snapshotter: Pick<Snapshotter, 'error' | 'latestSeconds' | 'schedule'>;
 }
 
@@ -137,9 +137,8 @@ export class BackupHealth {
   tick(): void {
     if (this.#activity.isUnassigned) this.#enabledMs = this.#nowMs;
     const { ageLimitMs = 0, ageMs = 0, health, safeMs } = this.report();
-    // The age of another group's backup says nothing about this one.
     const isStale =
-      this.#activity.claimError === undefined &&
+      this.#target.history.origin !== undefined &&
       health !== 'unknown' &&
       (safeMs === undefined || ageMs > surveyMs);
     // Only a request can show that a silent destination is back.
@@ -191,7 +190,7 @@ export class BackupHealth {
   }
 
   report(): HealthReport {
-    const { claimError, role, sender, snapshotter } = this.#activity;
+    const { settingsError, role, sender, snapshotter } = this.#activity;
     const safeMs = this.#updateSafeTime();
     if (role === 'delegated' && !this.#target.isShareable) return this.#unknown();
     const ageMs = Math.max(0, this.#nowMs - (safeMs ?? this.#enabledMs));
@@ -203,7 +202,7 @@ export class BackupHealth {
       : (sender?.error ?? this.#silenceError ?? this.#droppedError);
     // A failed attempt no longer matters once another server has taken over.
     const ownError =
-      claimError ?? (role === 'active' ? (snapshotter.error ?? this.#silenceError) : undefined);
+      settingsError ?? (role === 'active' ? (snapshotter.error ?? this.#silenceError) : undefined);
     const error = changesError ?? ownError ?? (isStale ? this.#staleText(safeMs) : '');
     const isBehind = isLost || isStale || (sender?.unsentBytes ?? 0) > 0;
     const streams = sender?.hasBase === true ? 'ok' : 'waiting';

@@ -10,9 +10,10 @@ import type { Loading } from '../../../database/persistence/loading.ts';
 import type { RdbWriterOptions } from '../../../database/persistence/rdb/rdb-writer.ts';
 import type { SnapshotJobs } from '../../../database/persistence/snapshot-jobs.ts';
 import type { Cluster } from '../../../topologies/cluster/cluster.ts';
+import type { Beginning } from './history/records.ts';
 
 /** The members that are needed both to make backups and to restore them. */
-interface ServiceHost {
+export interface ServiceHost {
   readonly platform: Platform;
   readonly config: Config;
   readonly engine: Engine;
@@ -31,7 +32,13 @@ export interface BackupHost extends ServiceHost {
   /** `isRunning` is true while the server is writing its own RDB file. */
   readonly saving: { readonly isRunning: boolean };
 
-  readonly directory: { readonly budget: Pick<Budget, 'addHolder' | 'requestFree'> };
+  readonly directory: {
+    readonly budget: Pick<Budget, 'addHolder' | 'requestFree'>;
+    readonly path: string;
+    readonly rdbPath: string;
+  };
+  /** `isRdbOwn` is true if the server has loaded or written the RDB file that is there now. */
+  readonly dataFiles: { readonly isRdbOwn: boolean };
 
   readonly feed: ChangeFeed;
   /** Must be called after a consumer of changes (a `FeedStream`) is added to `feed` or removed. */
@@ -55,8 +62,7 @@ export interface BackupHost extends ServiceHost {
 export interface GroupOrigin {
   /** Names the group in its backups: 8 hexadecimal digits. */
   readonly tag: string;
-  readonly foundedMs: number;
-  /** What the group began with: `empty`, `data`, or the tag of the group that it restored. */
+  /** What the group began with: a `Beginning`, `empty`, `data`, or the tag of a former group. */
   readonly source: string;
 }
 
@@ -97,7 +103,7 @@ interface ReplicationRole {
   /** `isPartial` is true while a Raft group receives a full sync. */
   readonly groupSource: { readonly isPartial: boolean } | undefined;
   /** Changes after `committedOffset` may be rolled back. It is infinite outside Raft mode. */
-  readonly history: { readonly committedOffset: number };
+  readonly history: { readonly committedOffset: number; readonly secondId: string };
   /** False while a full synchronization replaces the data set. */
   readonly hasData: boolean;
   /** The link to the primary; undefined on a primary. */
@@ -129,21 +135,26 @@ export function isCommitted({ replication }: BackupHost, offset: number): boolea
   return offset <= replication.history.committedOffset;
 }
 
-/** A group's `settingsText` in a backup, and the tag of the group that the backup belongs to. */
-export interface FoundSettings {
-  readonly text: string;
-  readonly owner: string;
-}
-
 /** A server that starts from a backup. */
 export interface RestoreHost extends ServiceHost {
   readonly loading: Pick<Loading, 'begin'>;
+  readonly backups: {
+    readonly provenance: {
+      startedEmpty(): void;
+      loading(): void;
+      hadRdb(): boolean;
+      restoring(beginning: Beginning): void;
+    };
+  };
+  readonly directory: { readonly rdbPath: string };
   readonly scripting: { readonly functions: { clear(): void } };
   /** Undefined outside Raft mode. `restoring` returns an error message on failure. */
   readonly raft?:
     | {
         readonly settings: {
-          readonly backup: { restoring(found: FoundSettings | undefined): string | undefined };
+          readonly backup: {
+            restoring(source: string, settingsText: string | undefined): string | undefined;
+          };
         };
       }
     | undefined;

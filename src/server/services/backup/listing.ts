@@ -10,6 +10,8 @@ import { type BackupStore, type Scan, type StoredFile, unsorted } from './store.
 export interface BackupDirectory {
   readonly store: BackupStore;
   readonly directory: string;
+  /** If present, `listSome` returns only the files that it selects. */
+  readonly history?: { select(files: readonly StoredFile[], done: Listed): void };
 }
 
 export interface ListingQuery extends NameRange {
@@ -38,22 +40,23 @@ export function nameFrom(atMs: number): string {
   return atMs > 0 ? stamp(atMs) : '';
 }
 
-export function listSome(
-  { directory, store }: BackupDirectory,
-  query: ListingQuery,
-  done: Listed,
-): void {
+export function listSome(where: BackupDirectory, query: ListingQuery, done: Listed): void {
+  const { directory, history, store } = where;
   const { edgeFiles = defaultEdgeFiles, except } = query;
   const changes: StoredFile[] = [];
   const others: StoredFile[] = [];
-  const visit: Scan['visit'] = (files, next) => {
+  const keep: Scan['visit'] = (files, next) => {
     for (const file of files) (file.name.endsWith(suffixes[0]) ? changes : others).push(file);
     changes.splice(edgeFiles, changes.length - 2 * edgeFiles);
     next();
   };
+  const visit: Scan['visit'] = (files, next) => {
+    if (history === undefined) keep(files, next);
+    else history.select(files, (own) => (own instanceof Failure ? next(own) : keep(own, next)));
+  };
   const atOnce = except?.until === afterAllNames ? serverScansAtOnce : 1;
   store.scan(directory, { ...query, atOnce, visit }, (failed) => {
-    if (failed === unsorted) listSome({ directory, store }, query, done);
+    if (failed === unsorted) listSome(where, query, done);
     else done(failed ?? [...others, ...changes].sort(byName));
   });
 }

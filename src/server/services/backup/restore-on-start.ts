@@ -9,19 +9,23 @@
  * (3) The backup of a cluster of Raft groups is restored whole, by the first shard of a new one.
  * (4) With `restore-if-empty`, a server without persistence keeps no file of the restored data. It
  *     would never update that file, and would load it at the next start instead of the backup.
+ * (5) If such a server has an RDB file from its last run, it takes the newer of that file and the
+ *     backup. A file that an operator has put there since is always loaded.
  */
 
 import { type Done, Failure } from '../../../common/platform/failure.ts';
-import type { Config } from '../../../database/engine/config/config.ts';
 import { modeOf } from '../../../database/engine/config/mode.ts';
 import { loadedFiles, type Manifest } from '../../../database/persistence/aof/manifest.ts';
 import { pathIn } from '../../../database/persistence/rdb-file.ts';
 import { type RestorePlan, recoveryPointMs } from './catalog.ts';
 import { mergeShards } from './cluster/shard-merge.ts';
 import { type ClusterRestore, planCluster } from './cluster/shard-plan.ts';
-import { collapseWarning } from './collapse.ts';
+import { defaultName } from './default-name.ts';
 import { decodeSettings, settingsAt } from './group-files.ts';
-import type { FoundSettings, RestoreHost } from './host.ts';
+import { ambiguityOf } from './history/ambiguity.ts';
+import { splitLocation } from './history/choice.ts';
+import { beginningText, unrecorded } from './history/records.ts';
+import type { RestoreHost } from './host.ts';
 import { Restore, type RestoreSource } from './restore.ts';
 import {
   type BackupSource,
@@ -53,31 +57,36 @@ const gapHint = '. Use --restore-to to restore an earlier point';
 
 /** Must be called in a server event, and calls `done` in one unless it fails. */
 export function findBackup(server: RestoreHost, done: Found): void {
-  const { config, log } = server;
+  const { backups, config } = server;
   const isIfEmpty = config.bool('restore-if-empty');
+  const hasFiles = hasDataFiles(server);
+  if (hasFiles === false) backups.provenance.startedEmpty();
   if (config.text('restore-from') === '') {
+    if (hasFiles !== false) backups.provenance.loading();
     if (isIfEmpty) refuse(done, 'restore-if-empty requires restore-from');
     else done(undefined);
-    return;
-  }
-  const hasFiles = hasDataFiles(server);
-  if (hasFiles instanceof Failure) refuse(done, `the data directory: ${hasFiles.message}`);
-  else if (!hasFiles) findSource(server, done);
-  else if (isIfEmpty) {
-    log.write('notice', 'The data directory is not empty, so the backup is not restored');
-    if (reliesOnBackup(server)) {
-      const name = config.text('dbfilename');
-      log.write(
-        'warning',
-        `WARNING: This server has no persistence, so ${name} may be older than the backup. ` +
-          'To restore the backup, stop the server and empty its data directory.',
-      );
-    }
-    done(undefined);
-  } else {
+  } else if (hasFiles instanceof Failure) refuse(done, `the data directory: ${hasFiles.message}`);
+  else if (!hasFiles || ownRdbMs(server) > 0) findSource(server, done);
+  else if (isIfEmpty) loadOwnFiles(server, done);
+  else {
     const advice = 'Start without --restore-from, or with --restore-if-empty yes, to load it';
     refuse(done, `the data directory is not empty. ${advice}`);
   }
+}
+
+function loadOwnFiles(server: RestoreHost, done: Found): void {
+  server.log.write('notice', 'The data directory is not empty, so the backup is not restored');
+  server.backups.provenance.loading();
+  server.event(() => done(undefined));
+}
+
+/** Returns when the RDB file was written if it competes with the backup, or else 0; see (5). */
+function ownRdbMs(server: RestoreHost): number {
+  const { backups, config, directory, platform } = server;
+  if (!reliesOnBackup(server) || config.text('restore-to') !== '' || !isOwnDestination(server))
+    return 0;
+  const stat = platform.disk.statNow(directory.rdbPath);
+  return stat instanceof Failure || !backups.provenance.hadRdb() ? 0 : Math.max(1, stat.modifiedMs);
 }
 
 /** See (4). */
@@ -85,16 +94,6 @@ export function reliesOnBackup({ config, raft }: RestoreHost): boolean {
   const persists =
     raft !== undefined || config.bool('appendonly') || config.savePoints().length > 0;
   return !persists && config.bool('restore-if-empty');
-}
-
-function warnOfCollapse(
-  { config, log }: RestoreHost,
-  source: BackupSource,
-  plan: RestorePlan,
-): void {
-  if (config.text('restore-to') !== '') return;
-  const warning = collapseWarning(source.files, plan, 'an empty directory and --restore-to');
-  if (warning !== undefined) log.write('warning', `WARNING: ${source.directory}: ${warning}`);
 }
 
 export function refusalOf(why: string): Failure {
@@ -107,7 +106,7 @@ function refuse(done: (refusal: Failure) => void, why: string): void {
 
 function findSource(server: RestoreHost, done: Found): void {
   const { config, log, platform } = server;
-  const own = config.bool('restore-if-empty') ? ownBackup(config) : undefined;
+  const own = config.bool('restore-if-empty') ? ownBackup(server) : undefined;
   if (own instanceof Failure) {
     refuse(done, own.message);
     return;
@@ -120,7 +119,10 @@ function findSource(server: RestoreHost, done: Found): void {
     return;
   }
   const to = targetSecond(platform.clock, config.text('restore-to'));
-  const access = { ...accessOf(config), identities };
+  const second = to instanceof Failure ? undefined : to;
+  // A history's ID can stay in the configuration, and must not lead back to it after the next loss.
+  const followsHeirs = config.bool('restore-if-empty');
+  const access = { ...accessOf(config), identities, second, followsHeirs };
   const choose = (
     sources: readonly BackupSource[],
     all: readonly BackupSource[] | Failure,
@@ -150,43 +152,73 @@ function findSource(server: RestoreHost, done: Found): void {
   };
   findSources(platform, { ...access, destination }, (sources) => {
     if (sources instanceof Failure) {
-      if (sources.code === noBackupCode && own !== undefined) startEmpty(server, done);
+      if (sources.code === noBackupCode && own !== undefined && splitLocation(own).ids.length === 0)
+        startEmpty(server, done);
       else refuse(done, sources.message);
       return;
     }
     const { parent } = sources[0];
-    if (parent === undefined || !isRaftShard(sources[0])) choose(sources, sources);
+    const ambiguity = ambiguityOf(sources);
+    if (ambiguity !== undefined) refuse(done, ambiguity.message);
+    else if (parent === undefined || !isRaftShard(sources[0])) choose(sources, sources);
     else findSources(platform, { ...access, destination: parent }, (all) => choose(sources, all));
   });
+}
+
+/** Returns true if `restore-from` is `backup-to`, or this server's directory there. */
+function isOwnDestination({ config }: RestoreHost): boolean {
+  const from = trimmed(splitLocation(config.text('restore-from')).path);
+  const to = trimmed(config.text('backup-to'));
+  return to !== '' && [to, `${to}/${config.text('backup-name')}`].includes(from);
+}
+
+function trimmed(path: string): string {
+  return path.replace(/(?<=.)\/+$/, '');
 }
 
 /**
  * Returns the location of this server's own backup if `restore-from` names that backup or its
  * destination. Other servers' backups in the same destination must not be restored instead.
  */
-function ownBackup(config: Config): string | Failure | undefined {
-  const [from, to] = [config.text('restore-from'), config.text('backup-to')].map((path) =>
-    path.replace(/(?<=.)\/+$/, ''),
-  );
+function ownBackup(server: RestoreHost): string | Failure | undefined {
+  const { config } = server;
+  if (!isOwnDestination(server)) return undefined;
+  const { suffix } = splitLocation(config.text('restore-from'));
   const name = config.text('backup-name');
-  const own = name === '' ? to : `${to}/${name}`;
-  if (to === '' || (from !== to && from !== own)) return undefined;
-  const hasBus = modeOf(config).hasClusterBus;
-  if (name !== '' || !hasBus) return own;
-  return new Failure('EINVAL', "in a cluster, restore-from must name one shard's directory");
+  if (name === '' && modeOf(config).hasClusterBus)
+    return new Failure('EINVAL', "in a cluster, restore-from must name one shard's directory");
+  const to = trimmed(config.text('backup-to'));
+  return `${to}/${name || defaultName(server)}${suffix}`;
 }
 
-/** Handles the first start of a deployment, which has neither data nor a backup; see (2). */
+/** Handles the first start of a deployment, which has no backup; see (2). */
 function startEmpty(server: RestoreHost, done: Found): void {
   const { config, log, platform } = server;
   const destination = config.text('backup-to');
   openStore(platform, destination, accessOf(config)).directories((names) => {
-    if (names instanceof Failure) {
-      refuse(done, `${destination}: ${names.message}`);
-      return;
+    // A default name changes with the host name, and with each Raft group. A replica loses nothing
+    // by starting empty.
+    const others =
+      names instanceof Failure || config.text('backup-name') !== '' || config.replicaOf()
+        ? []
+        : names.filter(
+            (name) => /^raft-[0-9a-f]{12}$|-\d+$/.test(name) && name !== defaultName(server),
+          );
+    if (names instanceof Failure) refuse(done, `${destination}: ${names.message}`);
+    else if (ownRdbMs(server) > 0) loadOwnFiles(server, done);
+    else if (others.length > 0) {
+      refuse(
+        done,
+        `${destination} has no backup under this server's default name, but has ${others.join(', ')}. ` +
+          'Set backup-name to one of these to restore it, or to a new name to start without data',
+      );
+    } else {
+      log.write(
+        'warning',
+        `${destination} has no backup of this server yet. Starting without data.`,
+      );
+      server.event(() => done(undefined));
     }
-    log.write('warning', `${destination} has no backup of this server yet. Starting without data.`);
-    server.event(() => done(undefined));
   });
 }
 
@@ -201,8 +233,11 @@ function restoreFrom(
     refuse(done, plan.message + (plan.code === gapCode ? gapHint : ''));
     return;
   }
+  if (recoveryPointMs(plan) <= ownRdbMs(server)) {
+    loadOwnFiles(server, done);
+    return;
+  }
   log.write('notice', `The recovery point is ${pointText(recoveryPointMs(plan))}`);
-  warnOfCollapse(server, source, plan);
   restoreSettings(server, { source, to, continued: source }, (failed) =>
     failed === undefined ? restoreData(server, { ...source, plan }, done) : done(failed),
   );
@@ -234,7 +269,6 @@ function restoreCluster(server: RestoreHost, cluster: FoundCluster, done: Found)
     const point = pointText(recoveryPointMs(one.plan));
     const what = `${one.source.directory} (${one.slots.length} slots)`;
     log.write('notice', `The recovery point of ${what} is ${point}`);
-    warnOfCollapse(server, one.source, one.plan);
   }
   const isContinued = ({ clusters, directory }: BackupSource): boolean =>
     directory === config.text('backup-name') &&
@@ -255,11 +289,13 @@ function restoreCluster(server: RestoreHost, cluster: FoundCluster, done: Found)
 interface SettingsSource {
   readonly source: BackupSource;
   readonly to: number | undefined;
-  /** The backup that the new group may take over. */
+  /** The backup whose history is the parent of the new one. */
   readonly continued: BackupSource;
 }
 
-/** Gives the founder of a Raft group the users and shared directives of the backup. */
+/**
+ * Begins the new history. The founder of a Raft group also gets the users and shared directives.
+ */
 function restoreSettings(
   server: RestoreHost,
   { continued, source, to }: SettingsSource,
@@ -267,28 +303,30 @@ function restoreSettings(
 ): void {
   const { directory, settings = [], store } = source;
   const file = settingsAt(settings, to === undefined ? Number.POSITIVE_INFINITY : 1000 * to + 999);
-  const { log, raft } = server;
-  const take = (found: FoundSettings | Failure | undefined): void => {
+  const { backups, log, raft } = server;
+  const beginning = continued.history?.beginning ?? { ...unrecorded, kind: 'restored' };
+  const take = (found: string | Failure | undefined): void => {
     let error = found instanceof Failure ? found.message : undefined;
     server.event(() => {
-      if (!(found instanceof Failure)) error = raft?.settings.backup.restoring(found);
+      if (!(found instanceof Failure))
+        error = raft?.settings.backup.restoring(beginningText(beginning), found);
     });
     if (error === undefined) done(undefined);
     else refuse(done, error);
   };
-  if (raft === undefined) done(undefined);
-  else if (file === undefined) {
+  if (raft === undefined) {
+    backups.provenance.restoring(beginning);
+    done(undefined);
+  } else if (file === undefined) {
     log.write(
       'warning',
       'The backup has no users or shared directives. The configured ones apply.',
     );
     take(undefined);
   } else {
-    readWholeFile(store, directory, file, (bytes) => {
-      const text = bytes instanceof Failure ? bytes : decodeSettings(file.name, bytes);
-      const owner = (continued.settings?.at(-1) ?? file).group;
-      take(text instanceof Failure ? text : { text, owner });
-    });
+    readWholeFile(store, directory, file, (bytes) =>
+      take(bytes instanceof Failure ? bytes : decodeSettings(file.name, bytes)),
+    );
   }
 }
 

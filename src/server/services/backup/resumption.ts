@@ -22,9 +22,11 @@ const edgeFiles = 10_000;
 
 /** `markMs` is the time of the oldest mark that the server knows. */
 export function findLogEnd(target: Target, markMs: number, done: (end?: LogEnd) => void): void {
-  listBack(target, { fromMs: markMs, edgeFiles, isEnough: hasSnapshot }, (stored) =>
-    done(stored instanceof Failure ? undefined : logEnd(stored)),
-  );
+  listBack(target, { fromMs: markMs, edgeFiles, isEnough: hasSnapshot }, (stored) => {
+    const end = stored instanceof Failure ? undefined : logEnd(stored);
+    if (end === undefined) done();
+    else target.history.enter((failed) => done(failed === undefined ? end : undefined));
+  });
 }
 
 function logEnd(stored: readonly StoredFile[]): LogEnd | undefined {

@@ -19,6 +19,7 @@ import { needMore, protocolError, RequestParser } from '../../../common/resp/req
 import type { Request } from '../../../database/engine/registry/key-specs.ts';
 import { damagedFile, misplacedFile } from './file-faults.ts';
 import type { ChangesFile } from './names.ts';
+import type { StoredFile } from './store.ts';
 
 const hash = 35;
 const newline = 10;
@@ -28,6 +29,8 @@ const sumDigits = 16;
 const headBytes = sumPrefix.length + sumDigits + 2;
 const stampPattern = /^#TS:(\d{1,15})\r\n$/;
 const annotationBytesMax = 127;
+/** What encryption to one recipient adds to a small file. */
+const ageBytesMin = 200;
 /** The clock may be set back by at most this much within one sequence of change files. */
 const clockStepMsMax = 5000;
 
@@ -53,6 +56,12 @@ export function uploadIntervalOf(encoded: Uint8Array): number | undefined {
   const head = latin1(encoded, 0, Math.min(encoded.length, headBytes + 2 * annotationBytesMax));
   const found = /^#BACKUP:.*\r\n#FILE:.*\r\n#NEXT:(\d{1,9})\r\n/.exec(head);
   return found === null ? undefined : Number(found[1]) * 1000;
+}
+
+/** Returns true if the size of a change file shows that it has no command. */
+export function isIdle({ isEncrypted, name, sizeBytes }: StoredFile): boolean {
+  const textBytes = headBytes + nameLine(name).length + intervalLine(9999).length;
+  return sizeBytes <= textBytes + (isEncrypted ? ageBytesMin : 0);
 }
 
 /** Returns true if the file's checksum matches. */

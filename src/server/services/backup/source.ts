@@ -13,9 +13,12 @@ import {
 } from './catalog.ts';
 import { chainsAfter, describeChain } from './gaps.ts';
 import { clustersIn, type SettingsFile, settingsFiles } from './group-files.ts';
+import { chooseHistories, type HistoryWish, splitLocation } from './history/choice.ts';
+import { type Beginning, Records } from './history/records.ts';
+import { type History, HistoryTree } from './history/tree.ts';
 import { listAll } from './listing.ts';
 import type { BackupFile } from './names.ts';
-import type { BackupStore } from './store.ts';
+import type { BackupStore, StoredFile } from './store.ts';
 import { isTop, openStore, type StoreAccess } from './stores.ts';
 
 export interface BackupSource {
@@ -28,9 +31,22 @@ export interface BackupSource {
   readonly clusters?: readonly string[];
   /** The destination that has the directory, if the directory itself was asked for. */
   readonly parent?: string | undefined;
+  readonly history?: FoundHistory;
 }
 
-type Destination = StoreAccess & { readonly destination: string };
+export interface FoundHistory {
+  /** The location that was asked for, and the directory's name without a history's ID. */
+  readonly location: string;
+  readonly name: string;
+  readonly own: History;
+  readonly tree: HistoryTree;
+  /** The histories that a restore could mean, including this one. */
+  readonly rivals: readonly History[];
+  /** How the history of a server that restores this backup begins. */
+  readonly beginning: Beginning;
+}
+
+type Destination = StoreAccess & Omit<HistoryWish, 'ids'> & { readonly destination: string };
 
 /** The code of a Failure that the user can override by accepting an earlier recovery point. */
 export const gapCode = 'EGAP';
@@ -48,26 +64,34 @@ export function isRaftShard({ clusters = [] }: BackupSource): boolean {
 }
 
 export function severalBackups(destination: string, sources: readonly BackupSource[]): Failure {
+  const path = splitLocation(destination).path.replace(/\/+$/, '');
   const list = sources
-    .map(({ directory }) => `${destination.replace(/\/+$/, '')}/${directory}`)
+    .map(({ directory, history, parent }) =>
+      parent === undefined ? `${path}/${directory}` : `${path}@${history?.own.id}`,
+    )
     .join(', ');
   return new Failure('EMANY', `The destination holds several backups. Specify one of: ${list}`);
 }
 
 /**
  * Finds all backups in `destination`. If `destination` is itself the directory of a backup, finds
- * only that backup. A successful result has at least one backup.
+ * only that backup. A successful result has at least one backup. A directory has several if its
+ * histories are ambiguous, or if the shards of a Redis cluster share it.
  */
 export function findSources(
   platform: Platform,
-  { destination, ...access }: Destination,
+  { destination, followsHeirs, second, ...access }: Destination,
   done: Done<readonly BackupSource[]>,
 ): void {
   const hasBackslashes = isWindowsPath(platform.host.currentDirectory());
-  const path = (hasBackslashes ? destination.replaceAll('\\', '/') : destination).replace(
-    /\/+$/,
-    '',
-  );
+  const { ids, path: given, suffix } = splitLocation(destination);
+  const path = (hasBackslashes ? given.replaceAll('\\', '/') : given).replace(/\/+$/, '');
+  const wish = { ids, followsHeirs, second, location: destination };
+  const end = (): void => {
+    const unknown = ids.find((id) => !found.some(({ history }) => history?.tree.find(id)?.lastMs));
+    if (unknown !== undefined) done(new Failure('ENOENT', `${given} has no history ${unknown}`));
+    else done(found.length > 0 ? found : noBackup(destination));
+  };
   const cut = path.lastIndexOf('/');
   const found: BackupSource[] = [];
   const read = (parent: string, directory: string, next: () => void): void => {
@@ -77,17 +101,16 @@ export function findSources(
         done(stored);
         return;
       }
-      const files = stored instanceof Failure ? [] : backupFiles(stored);
-      const settings = stored instanceof Failure ? [] : settingsFiles(stored);
-      const clusters = stored instanceof Failure ? [] : clustersIn(stored);
-      const named = parent === (path || '/') ? {} : { parent };
-      if (files.length > 0) found.push({ store, directory, files, settings, clusters, ...named });
+      const named = parent === (path || '/') ? {} : { parent: parent + suffix };
+      const sources =
+        stored instanceof Failure ? [] : sourcesIn({ store, directory }, stored, wish);
+      for (const source of sources) found.push({ ...source, ...named });
       next();
     });
   };
   const readEach = (names: readonly string[], at: number): void => {
     if (at < names.length) read(path || '/', names[at], () => readEach(names, at + 1));
-    else done(found.length > 0 ? found : noBackup(destination));
+    else end();
   };
   const readChildren = (): void =>
     openStore(platform, path || '/', access).directories((names) => {
@@ -97,8 +120,41 @@ export function findSources(
   if (isTop(path)) readChildren();
   else {
     const parent = cut < 0 ? '.' : path.slice(0, cut) || '/';
-    read(parent, path.slice(cut + 1), () => (found.length > 0 ? done(found) : readChildren()));
+    read(parent, path.slice(cut + 1), () => (found.length > 0 ? end() : readChildren()));
   }
+}
+
+/** Returns a backup for each history of a directory that fits the wish. */
+function sourcesIn(
+  { directory: name, store }: Pick<BackupSource, 'directory' | 'store'>,
+  stored: readonly StoredFile[],
+  wish: HistoryWish & { readonly location: string },
+): BackupSource[] {
+  const tree = new HistoryTree(new Records(stored)).add(stored);
+  const chosen = chooseHistories(tree, wish);
+  const heads = tree.heads();
+  const readAt: BackupStore['readAt'] = (_, file, range, done) =>
+    store.readAt(name, file, range, done);
+  const sourceOf = (files: readonly StoredFile[]): BackupSource => ({
+    store: { readAt },
+    directory: name,
+    files: backupFiles(files),
+    settings: settingsFiles(files),
+    clusters: clustersIn(files),
+  });
+  if (chosen.length === 0) return [sourceOf(stored)].filter(({ files }) => files.length > 0);
+  return chosen.map((own) => {
+    const isRival = ({ shard }: History): boolean => shard === own.shard;
+    const isChosen = wish.ids.includes(own.id) || heads.some((one) => one !== own && isRival(one));
+    const kind = isChosen ? 'chosen' : 'restored';
+    const beginning = { kind, parent: own.id, seenMs: tree.lastMs } as const;
+    const rivals = chosen.filter(isRival);
+    return {
+      ...sourceOf(tree.filesOf(own, stored)),
+      directory: chosen.length > 1 ? `${name}@${own.id}` : name,
+      history: { location: wish.location, name, own, tree, rivals, beginning },
+    };
+  });
 }
 
 function isMissing({ code }: Failure): boolean {

@@ -53,8 +53,8 @@ export interface BackupStore {
   directories(done: Done<readonly string[]>): void;
   /** Lists some of a directory's files. A missing directory counts as empty. */
   scan(directory: string, scan: Scan, done: Done<undefined>): void;
-  /** Removes the remains of interrupted uploads. Must not run during an upload to the directory. */
-  tidy(directory: string, done: Done<undefined>): void;
+  /** Removes the remains of the interrupted uploads that `isOwn` accepts. None may be running. */
+  tidy(directory: string, isOwn: (name: string) => boolean, done: Done<undefined>): void;
   /**
    * Moves old change files to where they add nothing to `namesPerScan`. They are listed, read and
    * removed as before. Absent if the store cannot move files.

@@ -14,12 +14,13 @@
  */
 
 import { latin1Bytes } from '../../../common/base/bytes.ts';
-import { crc16 } from '../../../common/base/crc16.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import { slotRangesText } from '../../../topologies/cluster/slot-migration/slot-ranges.ts';
 import { backupFiles } from './catalog.ts';
 import { skewMsMax } from './change-buffer.ts';
 import { defaultName, hostAndPort } from './default-name.ts';
+import { Membership, writerDigits } from './history/membership.ts';
+import { RivalWatch } from './history/rival-watch.ts';
 import type { BackupHost } from './host.ts';
 import { changesUpTo, hasSnapshot, listBack, listSome, nameFrom } from './listing.ts';
 import { type BackupFile, type ChangesFile, handoverName, slotsName } from './names.ts';
@@ -44,17 +45,18 @@ export const successorMs = 5000;
 const streamsMax = 1000;
 const probeAfterMs = 2000;
 const streamStepMs = 100;
-const serverDigits = 4;
 const streamDigits = 8;
 export const noStream = '0'.repeat(streamDigits);
+/** Follows the writer's digits in a snapshot that has no change log. */
+const noCounter = noStream.slice(writerDigits);
 const noUploader = { name: '', stream: '', atMs: Number.NEGATIVE_INFINITY };
 
 export class Target {
   readonly store: BackupStore;
   readonly directory: string;
   readonly pruner: Pruner;
-  /** When the Raft group was founded. Earlier uploads are those of the group that it replaces. */
-  foundedMs = 0;
+  readonly history: Membership;
+  readonly rivals: RivalWatch;
   /** The monotonic time of the last listing, or undefined before the first. */
   listedUs: number | undefined;
   /** When the last successful listing began. It may lack the files that were stored since. */
@@ -71,8 +73,6 @@ export class Target {
    */
   listedChanges: readonly ChangesFile[] | undefined;
   readonly #server: BackupHost;
-  /** The prefix of this server's stream IDs. */
-  readonly #streamPrefix: string;
   #surveyedUs: number;
   #isSurveying = false;
   #isProbing = false;
@@ -104,11 +104,10 @@ export class Target {
     this.isShareable = name !== '' || config.bool('cluster-enabled') || server.engine.mode.isRaft;
     const own = this.isShareable ? hostAndPort(server) : defaultName(server);
     this.directory = sharedDirectory(server, name) || own;
-    const identity = latin1Bytes(`${own} ${cluster?.cluster.myself.id ?? ''}`);
-    this.#streamPrefix = crc16(identity, 0, identity.length)
-      .toString(16)
-      .padStart(serverDigits, '0');
-    this.pruner = new Pruner(this);
+    const where = { store, directory: this.directory };
+    this.history = new Membership(server, where, `${own} ${cluster?.cluster.myself.id ?? ''}`);
+    this.rivals = new RivalWatch(server, this.history);
+    this.pruner = new Pruner(where, this.history);
     this.#surveyedUs = engine.monotonicUs();
   }
 
@@ -116,10 +115,14 @@ export class Target {
   newStream(): string {
     const now = Math.floor(this.#server.engine.keyspace.nowMs / streamStepMs);
     this.#streamCounter = Math.max(this.#streamCounter + 1, now);
-    const digits = streamDigits - serverDigits;
-    return (
-      this.#streamPrefix + this.#streamCounter.toString(16).slice(-digits).padStart(digits, '0')
-    );
+    const digits = noCounter.length;
+    const counter = this.#streamCounter.toString(16).slice(-digits).padStart(digits, '0');
+    return counter === noCounter ? this.newStream() : this.history.writer + counter;
+  }
+
+  /** The stream ID of this server's snapshots while it has no change log. */
+  get idleStream(): string {
+    return this.history.writer + noCounter;
   }
 
   /**
@@ -145,7 +148,11 @@ export class Target {
       // failure is ignored, because not every store can list incomplete uploads and no backup
       // depends on the cleanup.
       if (isFirst && !this.isCovered(engine.keyspace.nowMs))
-        this.store.tidy(this.directory, () => done(undefined));
+        this.store.tidy(
+          this.directory,
+          (name) => this.history.owns(name),
+          () => done(undefined),
+        );
       else done(undefined);
     };
     // The server that makes the backups knows its snapshots, unless it waits for a successor's.
@@ -179,10 +186,10 @@ export class Target {
     }
     const isOther = (stream: string): boolean =>
       !this.#isTakenOver &&
-      stream !== noStream &&
-      !stream.startsWith(this.#streamPrefix) &&
+      !stream.endsWith(noCounter) &&
+      !this.history.isOwn(stream) &&
       !this.#handedOver.has(stream);
-    const other = files.findLast(({ atMs, stream }) => atMs >= this.foundedMs && isOther(stream));
+    const other = files.findLast(({ stream }) => isOther(stream));
     if (other?.name === this.#otherUploader.name) return;
     if (other === undefined && !this.#handedOver.has(this.#otherUploader.stream)) return;
     this.#hasOtherAdvanced = other !== undefined && other.stream === this.#otherUploader.stream;

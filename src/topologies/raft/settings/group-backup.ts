@@ -1,6 +1,6 @@
 /**
  * What a backup holds of a group besides its data, and how a new group takes it over: the users,
- * the shared directives, and the group's origin, which decides whose backups it may continue.
+ * the shared directives, and the group's origin, which names the history of its backup.
  *
  * (1) For the founder's configuration, a restore is like a restart: the backup's settings override
  *     it, except for those that an operator has edited since; see own-configuration.ts.
@@ -39,7 +39,7 @@ export class GroupBackup implements SettingOwner {
   text: string | undefined;
   readonly #raft: SettingsHost;
   readonly #settings: SharedSettings;
-  /** What the group is being founded with: `data`, or the tag of the restored group. */
+  /** What the group is being founded with: `data`, or how its backup's history begins. */
   #source: string | undefined;
   #isRestoring = false;
 
@@ -60,14 +60,14 @@ export class GroupBackup implements SettingOwner {
   }
 
   /** Undefined until a log of version 1 has moved up. */
-  get origin(): { tag: string; foundedMs: number; source: string } | undefined {
-    const [tag, foundedMs, source] = this.#ownOrigin(this.#settings.get(setting))?.split(' ') ?? [];
-    return tag === undefined ? undefined : { tag, foundedMs: Number(foundedMs), source };
+  get origin(): { tag: string; source: string } | undefined {
+    const [tag, , source] = this.#ownOrigin(this.#settings.get(setting))?.split(' ') ?? [];
+    return tag === undefined ? undefined : { tag, source };
   }
 
   /**
-   * A recovered group takes the backup over, like a restored one, because the other members may
-   * return. A clone must not continue it. Its origin ends with the original group's ID.
+   * A recovered group begins a new history, like a restored one, because the other members may
+   * return. That of a clone is unrelated. Its origin ends with the original group's ID.
    */
   #ownOrigin(text: string | undefined): string | undefined {
     const { clone, formerTag, group } = this.#raft.state;
@@ -120,15 +120,13 @@ export class GroupBackup implements SettingOwner {
   // Founding a group.
 
   /**
-   * Called before a backup's data is restored, with its settings if it has any. `owner` is the
-   * group that the backup belongs to now. Returns an error message on failure.
+   * Called before a backup's data is restored, with its settings if it has any. `source` says how
+   * the new group's history begins. Returns an error message on failure.
    */
-  restoring(
-    found: { readonly text: string; readonly owner: string } | undefined,
-  ): string | undefined {
+  restoring(source: string, text = ''): string | undefined {
     const { disk } = this.#raft.host.platform;
     this.#isRestoring = true;
-    const kept = found === undefined ? 'data\n' : `${found.owner}\n${found.text}`;
+    const kept = `${source}\n${text}`;
     return disk.replaceTextNow(this.#keptPath, kept)?.message ?? this.#take(kept);
   }
 
@@ -145,7 +143,8 @@ export class GroupBackup implements SettingOwner {
   newOrigin(): SettingChange {
     const { host } = this.#raft;
     const tag = host.randomId().slice(0, tagDigits);
-    return [setting, `${tag} ${host.engine.keyspace.nowMs} ${this.#source ?? 'empty'}`];
+    const known = this.#source === 'data' ? host.backups.provenance.groupSource : undefined;
+    return [setting, `${tag} ${host.engine.keyspace.nowMs} ${known ?? this.#source ?? 'empty'}`];
   }
 
   founded(): void {

@@ -1,5 +1,5 @@
 /**
- * Knows which writes the Redis and Valkey replicas can apply (`engine/gates/replica-support.ts`). Their
+ * Knows which writes the Redis and Valkey replicas can apply (`gates/replica-support.ts`). Their
  * handshake does not tell, so the primary connects to each of them and sends COMMAND LIST.
  *
  * (1) If the replica does not answer, it is assumed to have the commands of Redis 8.8.
@@ -13,7 +13,10 @@ import { asciiLower } from '../../../common/base/ascii.ts';
 import { latin1 } from '../../../common/base/bytes.ts';
 import { Link } from '../../../common/link/link.ts';
 import type { Reply } from '../../../common/resp/reply.ts';
-import { payloadNeeds, type ReplicaSupport } from '../../../database/engine/gates/replica-support.ts';
+import {
+  payloadNeeds,
+  type ReplicaSupport,
+} from '../../../database/engine/gates/replica-support.ts';
 import { rdbVersions } from '../../../database/persistence/rdb/types.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';

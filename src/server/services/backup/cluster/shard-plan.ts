@@ -19,6 +19,7 @@ import {
 } from '../../../../topologies/shards/map/shard-map.ts';
 import { hasChangeLog, type RestorePlan, recoveryPointMs } from '../catalog.ts';
 import { skewMsMax } from '../change-buffer.ts';
+import { ambiguityOf } from '../history/ambiguity.ts';
 import { type BackupSource, idleMsMax, planFor, pointText, secondText } from '../source.ts';
 import { OwnershipReader, type OwnershipRecord } from './ownership.ts';
 
@@ -70,9 +71,15 @@ export function planCluster(
 ): void {
   const { named } = target;
   const wanted = sources.find(({ directory }) => directory === named)?.clusters;
-  const candidates = sources
-    .filter(({ clusters = [] }) => clusters.some((id) => wanted?.includes(id) ?? true))
-    .flatMap((source) => candidateOf(source, target) ?? []);
+  const related = sources.filter(({ clusters = [] }) =>
+    clusters.some((id) => wanted?.includes(id) ?? true),
+  );
+  const ambiguity = ambiguityOf(related);
+  if (ambiguity !== undefined) {
+    done(ambiguity);
+    return;
+  }
+  const candidates = related.flatMap((source) => candidateOf(source, target) ?? []);
   readRecords(candidates, (failed) => {
     const shards = failed ?? shardsOf(candidates, named);
     if (shards instanceof Failure) done(shards);

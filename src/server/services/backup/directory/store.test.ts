@@ -23,6 +23,7 @@ test('tidying spares the records that a server writes during its first listing',
   } as unknown as Clock;
   new DirectoryStore({ mount, clock, root: '/to', syncsOften: () => true, mode: () => 0o700 }).tidy(
     'one',
+    () => true,
     () => {},
   );
   assert.deepEqual(removed, ['/to/one/a.aof.age.part', '/to/one/a.rdb.part']);

@@ -19,8 +19,8 @@ import { Archive, archivedName, isMissing } from './archive.ts';
 
 const partial = '.part';
 const executeBits = 0o111;
-/** A shard's slots, its cluster and a group's settings may be written during the first listing. */
-const partialRecord = /\.(slots|shard|settings)(\.age)?\.part$/;
+/** These small files may be written during the first listing. */
+const partialRecord = /^\.history_|\.(slots|shard|settings)(\.age)?\.part$/;
 /** Each batch of a listing costs a pass over the whole directory. */
 const batchFiles = 10_000;
 const readerBatchFiles = 500_000;
@@ -87,11 +87,13 @@ export class DirectoryStore implements BackupStore {
     this.#archive.update({ path: `${this.#root}/${directory}`, mode }, archiving, done);
   }
 
-  tidy(directory: string, done: Done<undefined>): void {
+  tidy(directory: string, isOwn: (name: string) => boolean, done: Done<undefined>): void {
     const run = (file: StoredFile, next: Done<undefined>): void =>
       this.remove(directory, file, () => next(undefined));
     const visit: Scan['visit'] = (files, next) => {
-      const left = files.filter(({ name }) => name.endsWith(partial) && !partialRecord.test(name));
+      const left = files.filter(
+        ({ name }) => name.endsWith(partial) && !partialRecord.test(name) && isOwn(name),
+      );
       forEachParallel(left, { atOnce: 1, run }, next);
     };
     this.scan(directory, { after: '', except: changesUpTo(), visit }, done);

@@ -14,7 +14,6 @@ export interface ChangesWindow {
   /** Every file from this time on is needed. */
   readonly fromMs: number;
   readonly snapshots: readonly BackupFile[];
-  readonly isSpared: (file: ChangesFile) => boolean;
 }
 
 export class ExpiredChanges {
@@ -42,12 +41,12 @@ export class ExpiredChanges {
     }
     const judgedMs = (files.at(-1)?.atMs ?? 0) - markSpreadMs;
     this.#recent = files.filter(({ atMs }) => atMs >= judgedMs);
-    return files.filter((file) => file.atMs < judgedMs && this.#isExpired(file));
+    return files.filter((file) => file.atMs < judgedMs && !this.#isNeeded(file));
   }
 
   /** Returns the remaining expired files, after the last page. */
   end(): ChangesFile[] {
-    return this.#recent.filter((file) => this.#isExpired(file));
+    return this.#recent.filter((file) => !this.#isNeeded(file));
   }
 
   #follow(starts: readonly BackupFile[]): void {
@@ -59,8 +58,4 @@ export class ExpiredChanges {
   readonly #isNeeded = ({ atMs, number, stream }: ChangesFile): boolean =>
     atMs >= this.#window.fromMs ||
     number >= (this.#firstNumbers.get(stream) ?? Number.POSITIVE_INFINITY);
-
-  #isExpired(file: ChangesFile): boolean {
-    return !this.#isNeeded(file) && !this.#window.isSpared(file);
-  }
 }

@@ -33,7 +33,13 @@ slowTest(
         done(undefined);
       },
     };
-    const pruner = new Pruner({ store: store as BackupStore, directory: 'one' });
+    const pruner = new Pruner(
+      { store: store as BackupStore, directory: 'one' },
+      {
+        preparePruning: (_nowMs, done) => done(undefined),
+        selectPrunable: (files, done) => done(files),
+      },
+    );
     for (let step = 0; step < 900; step++) {
       const atMs = 20_000 * dayMs + step * stepMs;
       const stream = String(10_000_000 + Math.floor(step / 10));

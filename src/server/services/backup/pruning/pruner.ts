@@ -8,13 +8,14 @@
  *     operator may have changed its older part.
  * (2) The change files since the snapshot before the latest are not archived, so that standby
  *     servers find them with one listing.
+ * (3) The outline and the index cover all histories in the directory, but only the files that the
+ *     server's history selects are removed.
  */
 
 import { dayMs } from '../../../../common/base/calendar.ts';
 import { type Done, Failure } from '../../../../common/platform/failure.ts';
 import { forEachParallel } from '../../../../common/platform/parallel.ts';
 import { hasChangeLog } from '../catalog.ts';
-import { emptyRestarts, isWriteBefore, type SnapshotPair } from '../collapse.ts';
 import { outdatedSettings, settingsFiles } from '../group-files.ts';
 import { type BackupDirectory, changesUpTo, listSome, nameFrom } from '../listing.ts';
 import { type BackupFile, parseName, stamp, timeOfName } from '../names.ts';
@@ -29,12 +30,19 @@ export interface PruningPass {
   readonly latest: string;
 }
 
+/** See (3). */
+export interface PruningScope {
+  preparePruning(nowMs: number, done: Done<undefined>): void;
+  selectPrunable(files: readonly StoredFile[], done: Done<readonly StoredFile[]>): void;
+}
+
 const removalsAtOnce = 4;
 /** Each update of the outline goes this far back, for files that arrived late. */
 const overlapMs = 120_000;
 
 export class Pruner {
   readonly #where: BackupDirectory;
+  readonly #scope: PruningScope;
   #outline: readonly StoredFile[] = [];
   /** When the outline was last read whole; undefined if it must be. */
   #readMs: number | undefined;
@@ -42,27 +50,24 @@ export class Pruner {
   /** The time from which the last pass kept all change files. */
   #fromMs = 0;
   #isArchiving = false;
-  /** Whether writes preceded each of the `emptyRestarts`, by the name of its first snapshot. */
-  #hadWrites = new Map<string, boolean>();
 
-  constructor(where: BackupDirectory) {
+  constructor(where: BackupDirectory, scope: PruningScope) {
+    this.#scope = scope;
     this.#where = where;
   }
 
   /** Stops at the first file that cannot be removed. Only one pass may run at a time. */
   run(pass: PruningPass, done: Done<undefined>): void {
-    this.#update(pass, (unlisted) => {
-      if (unlisted !== undefined) {
-        done(unlisted);
-        return;
-      }
-      // A snapshot that has been added during the pass may yet fail its verification.
-      const untilMs = Math.max(pass.nowMs, timeOfName(pass.latest) ?? 0);
-      const files = parsed(this.#outline).filter(({ atMs }) => atMs <= untilMs);
-      const pruned: Done<undefined> = (failed) =>
-        this.#index(files, (unindexed) => done(failed ?? unindexed));
-      this.#inspect(files, (failed) => (failed ? done(failed) : this.#prune(files, pass, pruned)));
-    });
+    const selected: Done<readonly StoredFile[]> = (own) => {
+      if (own instanceof Failure) done(own);
+      else
+        this.#prune(own, pass, (failed) => this.#index((unindexed) => done(failed ?? unindexed)));
+    };
+    const updated: Done<undefined> = (failed) =>
+      failed ? done(failed) : this.#scope.selectPrunable(this.#outline, selected);
+    this.#scope.preparePruning(pass.nowMs, (failed) =>
+      failed ? done(failed) : this.#update(pass, updated),
+    );
   }
 
   /** Follows a pass; see (2). It may take long, so it can overlap with later passes. */
@@ -80,9 +85,11 @@ export class Pruner {
     });
   }
 
-  #index(files: readonly BackupFile[], done: Done<undefined>): void {
+  #index(done: Done<undefined>): void {
     const kept = { fromMs: this.#fromMs, toMs: this.#updatedMs - overlapMs };
-    const hasChanges = files.some((file) => file.atMs >= kept.fromMs && hasChangeLog(file));
+    const hasChanges = parsed(this.#outline).some(
+      (file) => file.is === 'snapshot' && file.atMs >= kept.fromMs && hasChangeLog(file),
+    );
     updateIndex(this.#where, hasChanges ? periodsBetween(this.#outline, kept) : [], done);
   }
 
@@ -112,42 +119,28 @@ export class Pruner {
     else listSome(this.#where, { after, except: changesUpTo() }, listed);
   }
 
-  #inspect(files: readonly BackupFile[], done: Done<undefined>): void {
-    const { directory, store } = this.#where;
-    const pairs = emptyRestarts(files);
-    const names = new Set(pairs.map(({ before }) => before.name));
-    this.#hadWrites = new Map([...this.#hadWrites].filter(([name]) => names.has(name)));
-    const run = (pair: SnapshotPair, next: Done<undefined>): void => {
-      let isFound = false;
-      const visit: Scan['visit'] = (page, more) => {
-        isFound ||= parsed(page).some((file) => isWriteBefore(file, pair));
-        more();
-      };
-      const scan = { after: stamp(pair.before.atMs), before: pair.after.name, visit };
-      store.scan(directory, scan, (failed) => {
-        if (failed === undefined) this.#hadWrites.set(pair.before.name, isFound);
-        next(failed);
-      });
-    };
-    const unknown = pairs.filter(({ before }) => !this.#hadWrites.has(before.name));
-    forEachParallel(unknown, { atOnce: 1, run }, done);
-  }
-
   #prune(
-    files: readonly BackupFile[],
-    { nowMs, retention }: PruningPass,
+    own: readonly StoredFile[],
+    { latest, nowMs, retention }: PruningPass,
     done: Done<undefined>,
   ): void {
     const { directory, store } = this.#where;
-    const hadWrites = ({ name }: BackupFile): boolean => this.#hadWrites.get(name) === true;
-    const plan = planPruning(files, { retention, nowMs, hadWrites });
+    // A snapshot that has been added during the pass may yet fail its verification.
+    const untilMs = Math.max(nowMs, timeOfName(latest) ?? 0);
+    const files = parsed(own).filter(({ atMs }) => atMs <= untilMs);
+    const plan = planPruning(files, { retention, nowMs });
     const { changes, oldestMs, others } = plan;
     this.#fromMs = plan.fromMs;
-    const settings = outdatedSettings(settingsFiles(this.#outline), oldestMs);
-    const names = new Set([...others, ...settings].map(({ name }) => name));
-    const isOutdated = ({ name }: StoredFile): boolean =>
-      names.has(name) || (name.endsWith('.part') && (timeOfName(name) ?? nowMs) < nowMs - dayMs);
-    const visit: Scan['visit'] = (page, next) => this.#remove(changes.add(parsed(page)), next);
+    const settings = outdatedSettings(settingsFiles(own), oldestMs);
+    const abandoned = own.filter(
+      ({ name }) => name.endsWith('.part') && (timeOfName(name) ?? nowMs) < nowMs - dayMs,
+    );
+    const names = new Set([...others, ...settings, ...abandoned].map(({ name }) => name));
+    const isOutdated = ({ name }: StoredFile): boolean => names.has(name);
+    const visit: Scan['visit'] = (page, next) =>
+      this.#scope.selectPrunable(page, (some) =>
+        some instanceof Failure ? next(some) : this.#remove(changes.add(parsed(some)), next),
+      );
     store.scan(
       directory,
       { after: afterIndex, before: stamp(changes.untilMs), visit },

@@ -9,13 +9,10 @@
  * snapshot of each later stream (one server's sequence of change files). A change file that follows
  * one of these snapshots is kept whatever the time in its name, which can be earlier than the
  * snapshot's on a replica that lags.
- *
- * The last good point before a collapse of the key count is spared; see `collapse.ts`.
  */
 import { dateOf, dayMs } from '../../../../common/base/calendar.ts';
 import type { Config } from '../../../../database/engine/config/config.ts';
 import { hasChangeLog, streamIdReuseMs } from '../catalog.ts';
-import { leadsToLastGood, sparedCollapses } from '../collapse.ts';
 import type { BackupFile, SnapshotFile } from '../names.ts';
 import { ExpiredChanges } from './expired-changes.ts';
 
@@ -32,8 +29,6 @@ const hourMs = 3_600_000;
 interface PruningInput {
   readonly retention: Retention;
   readonly nowMs: number;
-  /** Whether writes followed the first snapshot of one of the `emptyRestarts`. */
-  readonly hadWrites: (snapshot: SnapshotFile) => boolean;
 }
 
 interface PruningPlan {
@@ -49,33 +44,26 @@ interface PruningPlan {
 /** `files` are all files of a backup except its change files, sorted by time. */
 export function planPruning(
   files: readonly BackupFile[],
-  { hadWrites, nowMs, retention }: PruningInput,
+  { nowMs, retention }: PruningInput,
 ): PruningPlan {
   const snapshots = files.filter((file) => file.is === 'snapshot');
   const windowMs = nowMs - retention.changesMs;
   const first = snapshots.findLast(({ atMs }) => atMs <= windowMs) ?? snapshots.at(0);
   const fromMs = first?.atMs ?? windowMs;
   const inWindow = snapshots.filter(({ atMs }) => atMs >= fromMs);
-  const collapses = sparedCollapses(files, nowMs - retention.daily * dayMs, ({ before }) =>
-    hadWrites(before),
-  );
   const kept = new Set([
     ...keptSnapshots(snapshots, retention),
     ...snapshots.filter(({ atMs }) => atMs > nowMs - hourMs),
     ...firstOfEachStream(inWindow),
-    // Without the snapshot after it, a collapse might not be recognized again.
-    ...collapses.flatMap(({ after, before }) => [before, after]),
   ]);
   const oldestMs = snapshots.find((snapshot) => kept.has(snapshot))?.atMs ?? 0;
-  const isSpared = (file: BackupFile): boolean =>
-    collapses.some((pair) => leadsToLastGood(file, pair));
   const others = [
     ...files.filter(({ atMs, is }) => is === 'handover' && atMs < fromMs),
     ...snapshots.filter((snapshot) => !kept.has(snapshot)),
     ...outdatedSlots(files, oldestMs),
   ];
   return {
-    changes: new ExpiredChanges({ fromMs, snapshots: inWindow, isSpared }),
+    changes: new ExpiredChanges({ fromMs, snapshots: inWindow }),
     others,
     oldestMs,
     fromMs,
@@ -97,7 +85,7 @@ function firstOfEachStream(snapshots: readonly SnapshotFile[]): SnapshotFile[] {
   const latest = new Map<string, SnapshotFile>();
   return snapshots.filter((snapshot) => {
     const { atMs, number, stream } = snapshot;
-    if (!hasChangeLog(snapshot) || number === 0) return false;
+    if (!hasChangeLog(snapshot)) return false;
     const last = latest.get(stream);
     latest.set(stream, snapshot);
     return last === undefined || (number <= last.number && atMs > last.atMs + streamIdReuseMs);

@@ -1,5 +1,4 @@
 /** Lets tests apply the retention policy to a whole listing. */
-import { emptyRestarts, isWriteBefore } from '../collapse.ts';
 import type { BackupFile } from '../names.ts';
 import { planPruning, type Retention } from './retention.ts';
 
@@ -10,12 +9,7 @@ export function filesToPrune(
   nowMs: number,
 ): BackupFile[] {
   const outline = files.filter(({ is }) => is !== 'changes');
-  const written = emptyRestarts(outline).filter((pair) =>
-    files.some((file) => isWriteBefore(file, pair)),
-  );
-  const hadWrites = (snapshot: BackupFile): boolean =>
-    written.some(({ before }) => before === snapshot);
-  const { changes, others } = planPruning(outline, { retention, nowMs, hadWrites });
+  const { changes, others } = planPruning(outline, { retention, nowMs });
   const listed = files.filter(({ atMs }) => atMs < changes.untilMs);
   return [...listed.flatMap((file) => changes.add([file])), ...changes.end(), ...others];
 }

@@ -109,7 +109,7 @@ export class S3Store implements BackupStore {
     next(query);
   }
 
-  tidy(directory: string, done: Done<undefined>): void {
+  tidy(directory: string, isOwn: (name: string) => boolean, done: Done<undefined>): void {
     const prefix = this.#key(directory, '');
     const abortAll = (uploads: readonly Xml[]): void => {
       const [upload, ...rest] = uploads;
@@ -129,7 +129,7 @@ export class S3Store implements BackupStore {
           const own = all.filter((upload) => element(upload, 'Key').startsWith(prefix));
           // MinIO treats the prefix as a complete key, so retry without a prefix.
           if (own.length === 0 && filter.prefix !== undefined) list({});
-          else abortAll(own);
+          else abortAll(own.filter((upload) => isOwn(element(upload, 'Key').slice(prefix.length))));
         },
       );
     list({ prefix });
