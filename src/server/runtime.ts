@@ -20,7 +20,7 @@
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { Prng } from '../common/base/prng.ts';
 import { objectArray } from '../common/base/shapes.ts';
-import { delayMsMax } from '../common/platform/clock.ts';
+import { followDeadlines } from './clients/deadline-timer.ts';
 import type { Platform } from '../common/platform/platform.ts';
 import { ReplyBuffers } from '../common/resp/reply-buffers.ts';
 import { RequestScratch } from '../common/resp/request-parser.ts';
@@ -139,10 +139,7 @@ export abstract class Runtime {
       monotonicUs: () => clock.monotonicUs(),
       log: (level, message, topic) => this.log.write(level, message, topic),
     });
-    this.engine.deadlineSet.add((atMs) => {
-      const delayMs = Math.min(Math.max(0, atMs - clock.nowMs()), delayMsMax);
-      clock.after(delayMs, () => this.event(() => this.engine.expireWaits()));
-    });
+    followDeadlines(this);
     this.engine.scheduler.wake = () => clock.soon(this.#runSlice);
     this.engine.scheduler.resumeClients = () => this.resume();
     if (!this.engine.mode.isRaft) this.engine.freeing.barrier = this.barrier;

@@ -35,7 +35,7 @@ import { ownPort } from './clients/tls.ts';
 import { clientViewOf } from './cluster/client-view.ts';
 import { ClusterMode } from './cluster/cluster-mode.ts';
 import { migrationOf } from './cluster/migration.ts';
-import { registerBuffers } from './info/buffers.ts';
+import { clientBytes, registerBuffers } from './info/buffers.ts';
 import { replicationSection } from './info/replication.ts';
 import { MemoryPressure } from './memory-pressure.ts';
 import { MemoryReturn } from './memory-return.ts';
@@ -112,7 +112,7 @@ export class Server extends Runtime {
     });
     this.aof = new ServerAof(this);
     this.fsyncPolicy = new FsyncPolicy(this.aof.log, this.barrier);
-    this.memory = new MemoryWatch(engine, platform.host);
+    this.memory = new MemoryWatch(engine, platform.host, () => clientBytes(this));
     this.memoryPressure = new MemoryPressure(this);
     this.memoryReturn = new MemoryReturn(engine, platform.host, () => this.forgetRequests());
     this.activeDefrag = new ActiveDefrag(this);

@@ -20,7 +20,10 @@
  *     (`retryAtMs`). At that time the command runs again, and so do the commands of all other
  *     sessions blocked on the same keys.
  * (6) If a command runs again and blocks again, it keeps its original deadline.
+ * (7) A command is not run if its `Waiter` knows that it would block again. The session still moves
+ *     to the end of its keys' queues, so the order of service is the same as if it had run.
  */
+import { assert } from '../../common/base/assert.ts';
 import { latin1, latin1Bytes, textBytesMax } from '../../common/base/bytes.ts';
 import type { Database } from '../../storage/keyspace/database.ts';
 import type { HeapUse } from '../../storage/keyspace/heap-use.ts';
@@ -31,7 +34,14 @@ import type { Args } from './args.ts';
 import type { Command } from './command.ts';
 import { keepArgs, type QueuedCommand } from './command-queue.ts';
 import type { Session } from './session.ts';
+import { type Deadline, Deadlines } from './waiting/deadlines.ts';
 import type { WaitReason } from './waiting/reasons.ts';
+
+/** See (7). */
+export interface Waiter {
+  /** `readyRef` is the record of the ready key, which has the type that the command waits for. */
+  keepsWaiting(state: BlockedState, readyRef: number): boolean;
+}
 
 export interface BlockedState {
   readonly command: QueuedCommand;
@@ -45,6 +55,7 @@ export interface BlockedState {
   readonly deadlineMs: number;
   /** When to run the command again, in Unix milliseconds; 0 means never. See (5). */
   readonly retryAtMs?: number | undefined;
+  readonly waiter?: Waiter | undefined;
   /** Writes the reply when the wait ends. Only for waits on something other than keys. */
   readonly ended?: (() => void) | undefined;
   /** If true, CLIENT UNBLOCK cannot end this wait. */
@@ -66,6 +77,7 @@ export interface WaitOptions {
   readonly timeoutMs: number;
   /** When to retry, in Unix milliseconds; 0 means never. */
   readonly retryAtMs?: number;
+  readonly waiter?: Waiter;
 }
 
 export interface KeylessBlockOptions {
@@ -80,6 +92,14 @@ export interface KeylessBlockOptions {
 
 const noKeys: readonly string[] = [];
 
+/** The sessions blocked on one key. */
+interface Queue {
+  /** In FIFO order. */
+  readonly sessions: Set<Session>;
+  /** How many of them have `needsKey`. */
+  needing: number;
+}
+
 interface ReadyKey {
   readonly database: number;
   readonly name: string;
@@ -89,14 +109,20 @@ interface ReadyKey {
 export class Blocking {
   /** Number of blocked sessions with `awaitsGrowth`. */
   awaitingGrowth = 0;
+  /** Number of blocked sessions that have a timeout. */
+  timedCount = 0;
+  /** Number of distinct keys that sessions are blocked on. */
+  keyCount = 0;
+  /** Number of keys whose deletion must wake a session. See (4). */
+  neededKeyCount = 0;
   readonly #keyspace: Keyspace;
   readonly #heap: HeapUse;
   readonly #runAgain: (session: Session, queued: QueuedCommand) => void;
-  /** Per database, the sessions blocked on each key, in FIFO order. */
-  readonly #waiting: Map<string, Set<Session>>[] = [];
-  readonly #sessions = new Set<Session>();
-  /** Number of blocked sessions with `needsKey`. */
-  #needing = 0;
+  /** Per database, the queue of each key. */
+  readonly #waiting: Map<string, Queue>[] = [];
+  /** The blocked sessions, each with its next timeout or retry. */
+  readonly #sessions = new Map<Session, Deadline<Session> | undefined>();
+  readonly #deadlines = new Deadlines<Session>();
   #ready = new Map<string, ReadyKey>();
   #isServing = false;
   /** The original deadline of the command that is running again. See (6). */
@@ -117,22 +143,6 @@ export class Blocking {
     return this.#sessions.size;
   }
 
-  /** Number of distinct keys that sessions are blocked on. */
-  get keyCount(): number {
-    return this.#waiting.reduce((sum, keys) => sum + keys.size, 0);
-  }
-
-  /** Number of keys whose deletion must wake a session. See (4). */
-  get neededKeyCount(): number {
-    let count = 0;
-    for (const keys of this.#needing === 0 ? [] : this.#waiting) {
-      for (const sessions of keys.values()) {
-        if ([...sessions].some(({ blocked }) => blocked?.needsKey === true)) count++;
-      }
-    }
-    return count;
-  }
-
   /** True while a command runs again because one of its keys is ready. */
   get isServingKey(): boolean {
     return this.#keptDeadlineMs !== undefined;
@@ -144,13 +154,7 @@ export class Blocking {
 
   /** The earliest deadline or retry time of any blocked session, or 0. */
   get nextDeadlineMs(): number {
-    let next = 0;
-    for (const { blocked } of this.#sessions) {
-      for (const atMs of [blocked?.deadlineMs ?? 0, blocked?.retryAtMs ?? 0]) {
-        if (atMs !== 0 && (next === 0 || atMs < next)) next = atMs;
-      }
-    }
-    return next;
+    return this.#deadlines.first?.atMs ?? 0;
   }
 
   /** Blocks the session on keys of the running command. */
@@ -160,16 +164,20 @@ export class Blocking {
     for (let i = options.firstKey; i <= options.lastKey; i++) args.checkText(i);
     for (let i = options.firstKey; i <= options.lastKey; i++) {
       const name = args.text(i);
-      const others = waiting.get(name);
-      if (others?.has(session) === true) continue;
+      let queue = waiting.get(name);
+      if (queue?.sessions.has(session) === true) continue;
       keys.push(name);
       this.#heap.keep(session, 1, name.length);
-      if (others === undefined) waiting.set(name, new Set<Session>().add(session));
-      else others.add(session);
+      if (queue === undefined) {
+        queue = { sessions: new Set(), needing: 0 };
+        waiting.set(name, queue);
+        this.keyCount++;
+      }
+      queue.sessions.add(session);
+      if (options.needsKey === true && queue.needing++ === 0) this.neededKeyCount++;
     }
     const { nowMs } = this.#keyspace;
     const deadlineMs = options.timeoutMs === 0 ? 0 : nowMs + options.timeoutMs;
-    this.#sessions.add(session);
     this.#block(session, {
       command: keepArgs(command, args),
       database: session.database,
@@ -179,6 +187,7 @@ export class Blocking {
       awaitsGrowth: options.awaitsGrowth,
       deadlineMs: this.#keptDeadlineMs ?? deadlineMs,
       retryAtMs: options.retryAtMs,
+      waiter: options.waiter,
     });
   }
 
@@ -192,7 +201,6 @@ export class Blocking {
       ignoresClientUnblock,
     }: Omit<BlockedState, 'database' | 'type' | 'keys' | 'needsKey'>,
   ): void {
-    this.#sessions.add(session);
     this.#block(session, {
       command,
       database: session.database,
@@ -203,6 +211,14 @@ export class Blocking {
       ended,
       ignoresClientUnblock,
     });
+  }
+
+  /** Changes the deadline of a blocked session that has one. */
+  setDeadline(session: Session, deadlineMs: number): void {
+    const { blocked } = session;
+    assert(blocked !== undefined && blocked.deadlineMs > 0, 'blocking: the session has a deadline');
+    session.blocked = { ...blocked, deadlineMs };
+    this.#schedule(session, dueMs(session.blocked));
   }
 
   /** Signals that a key was created or gained elements. */
@@ -220,7 +236,7 @@ export class Blocking {
 
   /** True if `keyRemoved` must be called for deleted keys. */
   get needsKeys(): boolean {
-    return this.#needing > 0;
+    return this.neededKeyCount > 0;
   }
 
   /**
@@ -232,16 +248,13 @@ export class Blocking {
     const start = arena.base(ref) + keyAt(arena, ref);
     const end = start + keyLength(arena, ref);
     if (end - start > textBytesMax) return;
-    const sessions = this.#waiting[database].get(latin1(arena.bytes(ref), start, end));
-    if (sessions === undefined) return;
-    for (const { blocked } of sessions) {
-      if (blocked?.needsKey === true) this.keyReady(database, arena.bytes(ref), start, end);
-    }
+    const queue = this.#waiting[database].get(latin1(arena.bytes(ref), start, end));
+    if ((queue?.needing ?? 0) > 0) this.keyReady(database, arena.bytes(ref), start, end);
   }
 
   /** Call before a database is flushed or swapped out. */
   beforeDatabaseRemoved(database: number): void {
-    if (this.#needing === 0) return;
+    if (!this.needsKeys) return;
     const db = this.#keyspace.databases[database];
     for (const name of this.#waiting[database].keys()) {
       const key = latin1Bytes(name);
@@ -275,13 +288,14 @@ export class Blocking {
    * keys as ready. The caller must call `serve` afterwards.
    */
   expire(nowMs: number, timedOut: (session: Session) => void): void {
-    if (this.#sessions.size === 0) return;
-    for (const session of [...this.#sessions]) {
-      const { retryAtMs = 0, database, deadlineMs = 0, keys = noKeys } = session.blocked ?? {};
-      if (deadlineMs !== 0 && deadlineMs <= nowMs) timedOut(session);
-      else if (retryAtMs !== 0 && retryAtMs <= nowMs && database !== undefined) {
-        for (const key of keys) this.keyReady(database, latin1Bytes(key), 0, key.length);
-      }
+    const deadlines = this.#deadlines;
+    for (let due = deadlines.first; due !== undefined && due.atMs <= nowMs; due = deadlines.first) {
+      const { item: session } = due;
+      const { database, deadlineMs, keys } = session.blocked as BlockedState;
+      const isOver = deadlineMs !== 0 && deadlineMs <= nowMs;
+      this.#schedule(session, isOver ? 0 : deadlineMs);
+      if (isOver) timedOut(session);
+      else for (const key of keys) this.keyReady(database, latin1Bytes(key), 0, key.length);
     }
   }
 
@@ -298,19 +312,55 @@ export class Blocking {
   }
 
   #serveKey({ database, name, key }: ReadyKey): void {
-    const db = this.#keyspace.databases[database];
-    const sessions = this.#waiting[database].get(name);
-    for (const session of [...(sessions ?? [])]) {
-      if (sessions?.has(session) !== true) continue;
-      // This existence check must not delete an expired key.
-      const found = db.find(key, 0, key.length);
-      const ref = found === 0 || this.#keyspace.isExpired(found) ? 0 : found;
-      const { needsKey, type } = session.blocked ?? {};
-      const isThere = ref !== 0 && typeOf(this.#keyspace.arena, ref) === type;
-      if (!isThere && needsKey !== true) continue;
-      const state = this.#unblock(session);
-      if (state !== undefined) this.#again(session, state);
+    const waiting = this.#waiting[database];
+    const queue = waiting.get(name);
+    if (queue === undefined) return;
+    let ref = this.#find(database, key);
+    /** Until a session has blocked again, those that keep waiting are already in their places. */
+    let hasBlockedAgain = false;
+    // Sessions that block again are appended to the set that is being iterated.
+    let left = queue.sessions.size;
+    for (const session of queue.sessions) {
+      if (left-- === 0 || (ref === 0 && queue.needing === 0)) return;
+      const state = session.blocked as BlockedState;
+      const isThere = ref !== 0 && typeOf(this.#keyspace.arena, ref) === state.type;
+      if (!isThere && !state.needsKey) continue;
+      // Running the command also renews the tracking of its keys.
+      if (isThere && session.tracking === undefined && state.waiter?.keepsWaiting(state, ref)) {
+        if (hasBlockedAgain || state.keys.length > 1) {
+          this.#requeue(session, state, hasBlockedAgain ? undefined : name);
+        }
+        continue;
+      }
+      this.#unblock(session);
+      this.#again(session, state);
+      if (waiting.get(name) !== queue) return;
+      hasBlockedAgain ||= queue.sessions.has(session);
+      ref = this.#find(database, key);
     }
+  }
+
+  /** Returns the key's record, or 0. Does not delete an expired key. */
+  #find(database: number, key: Uint8Array): number {
+    const ref = this.#keyspace.databases[database].find(key, 0, key.length);
+    return ref === 0 || this.#keyspace.isExpired(ref) ? 0 : ref;
+  }
+
+  /** Moves the session to the end of the queues of its keys, except for the key `kept`. */
+  #requeue(session: Session, { database, keys }: BlockedState, kept: string | undefined): void {
+    for (const name of keys) {
+      if (name === kept) continue;
+      const { sessions } = this.#waiting[database].get(name) as Queue;
+      sessions.delete(session);
+      sessions.add(session);
+    }
+  }
+
+  /** Replaces the time at which the session is next due. 0 means never. */
+  #schedule(session: Session, atMs: number): void {
+    const former = this.#sessions.get(session);
+    if (former !== undefined) this.#deadlines.remove(former);
+    this.#sessions.set(session, atMs === 0 ? undefined : this.#deadlines.add(session, atMs));
   }
 
   #again(session: Session, state: BlockedState): void {
@@ -321,7 +371,8 @@ export class Blocking {
 
   #block(session: Session, state: BlockedState): void {
     session.blocked = state;
-    if (state.needsKey) this.#needing++;
+    this.#schedule(session, dueMs(state));
+    if (state.deadlineMs > 0) this.timedCount++;
     if (state.awaitsGrowth === true) this.awaitingGrowth++;
     session.carrier.setSuspended(true);
   }
@@ -332,15 +383,25 @@ export class Blocking {
     const waiting = this.#waiting[state.database];
     for (const name of state.keys) {
       this.#heap.drop(session, 1, name.length);
-      const others = waiting.get(name);
-      if (others?.size === 1) waiting.delete(name);
-      else others?.delete(session);
+      const queue = waiting.get(name) as Queue;
+      if (state.needsKey && --queue.needing === 0) this.neededKeyCount--;
+      if (queue.sessions.size > 1) queue.sessions.delete(session);
+      else {
+        waiting.delete(name);
+        this.keyCount--;
+      }
     }
-    if (state.needsKey) this.#needing--;
+    if (state.deadlineMs > 0) this.timedCount--;
+    this.#schedule(session, 0);
     if (state.awaitsGrowth === true) this.awaitingGrowth--;
     this.#sessions.delete(session);
     session.blocked = undefined;
     session.carrier.setSuspended(false);
     return state;
   }
+}
+
+/** Returns the earlier of the deadline and the retry time, or 0 if there is neither. */
+function dueMs({ deadlineMs, retryAtMs = 0 }: BlockedState): number {
+  return deadlineMs === 0 || (retryAtMs !== 0 && retryAtMs < deadlineMs) ? retryAtMs : deadlineMs;
 }

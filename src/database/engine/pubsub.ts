@@ -46,6 +46,8 @@ function newTopics(): Topics {
 }
 
 export class PubSub {
+  /** The number of sessions that are subscribed to something. */
+  clients = 0;
   /** Returns an error reply if clients may not publish to the channel in argument 1. */
   refusal: ((args: Args) => string | undefined) | undefined;
   /** Called when a session gains or loses a subscription. */
@@ -88,6 +90,7 @@ export class PubSub {
 
   /** Subscribes the session and sends it the confirmation. */
   subscribe(session: Session, kind: SubscriptionKind, name: string): void {
+    if (session.subscriptions === undefined) this.clients++;
     session.subscriptions ??= {
       channels: new Map(),
       patterns: new Map(),
@@ -113,7 +116,7 @@ export class PubSub {
   unsubscribe(session: Session, kind: SubscriptionKind, name: string): void {
     this.#forget(session, kind, name);
     confirm(session, kind, words[kind].unsubscribed, name);
-    dropIfEmpty(session);
+    this.#dropIfEmpty(session);
   }
 
   /**
@@ -127,7 +130,7 @@ export class PubSub {
       confirm(session, kind, words[kind].unsubscribed, name);
     }
     if (names.length === 0) confirm(session, kind, words[kind].unsubscribed, undefined);
-    dropIfEmpty(session);
+    this.#dropIfEmpty(session);
   }
 
   /** Removes all subscriptions without confirmations, on disconnect or RESET. */
@@ -136,7 +139,15 @@ export class PubSub {
       for (const name of session.subscriptions?.[kind].keys() ?? [])
         this.#forget(session, kind, name);
     }
+    this.#dropIfEmpty(session);
+  }
+
+  #dropIfEmpty(session: Session): void {
+    if (session.subscriptions === undefined) return;
+    const { channels, patterns, shardChannels } = session.subscriptions;
+    if (channels.size + patterns.size + shardChannels.size > 0) return;
     session.subscriptions = undefined;
+    this.clients--;
   }
 
   /**
@@ -287,11 +298,4 @@ function confirm(
   if (subscriptions === undefined) reply.integer(0);
   else if (kind === 'shardChannels') reply.integer(subscriptions.shardChannels.size);
   else reply.integer(subscriptions.channels.size + subscriptions.patterns.size);
-}
-
-function dropIfEmpty(session: Session): void {
-  const { subscriptions } = session;
-  if (subscriptions === undefined) return;
-  const { channels, patterns, shardChannels } = subscriptions;
-  if (channels.size + patterns.size + shardChannels.size === 0) session.subscriptions = undefined;
 }

@@ -152,7 +152,7 @@ export class Clients {
     link.handler = connection;
     this.#connections.set(id, connection);
     engine.sessionOpened(connection.session);
-    if (clientMemory.isOn) clientMemory.changed(connection);
+    clientMemory.changed(connection);
     return connection;
   }
 
@@ -199,6 +199,14 @@ export class Clients {
     }
   }
 
+  /** Brings the totals of `clientMemory` up to date, even in the middle of a pipeline. */
+  countChanged(): void {
+    const { clientMemory, engine } = this.#server;
+    const running = engine.running && this.connectionOf(engine.running);
+    if (running !== undefined) clientMemory.changed(running);
+    clientMemory.settle();
+  }
+
   /** Closes all connections and discards their pending output. */
   closeAll(): void {
     for (const connection of [...this.#connections.values()]) connection.close('now');
@@ -219,6 +227,7 @@ export class Clients {
       }
       if (value !== undefined) this.#checkClient(value, nowMs);
     }
+    this.#server.clientMemory.settle();
   }
 
   #checkClient(connection: ClientConnection, nowMs: number): void {
@@ -236,7 +245,7 @@ export class Clients {
       return;
     }
     connection.trim(nowMs);
-    if (this.#server.clientMemory.isOn) this.#server.clientMemory.changed(connection);
+    this.#server.clientMemory.changed(connection);
     if (connection.outputBytes > 0) this.checkOutput(connection);
   }
 

@@ -77,9 +77,7 @@ export class ClientConnection
     this.#server = server;
     this.#requests = server.requests;
     this.#token = server.requests.introduce(this);
-    this.#query = new QueryBuffer(server.idleQueries, () => {
-      if (server.clientMemory.isOn) server.clientMemory.changed(this);
-    });
+    this.#query = new QueryBuffer(server.idleQueries, () => server.clientMemory.changed(this));
     this.#parser = new RequestParser(server.requestLimits, server.requestScratch);
     const reply = new ReplyWriter(server.replyBuffers);
     reply.guard = this;
@@ -157,7 +155,7 @@ export class ClientConnection
     const { keyspace, stats } = this.#server.engine;
     stats.countRead(this.session, length, keyspace.nowMs);
     this.#query.wasRead(length);
-    if (this.#server.clientMemory.isOn) this.#server.clientMemory.changed(this);
+    this.#server.clientMemory.changed(this);
   }
 
   /** The peer sends no more requests, but may still read replies. */
@@ -291,7 +289,7 @@ export class ClientConnection
   wake(): void {
     if (this.#isFlushing || this.session.isClosed) return;
     this.#isFlushing = true;
-    if (this.#server.clientMemory.isOn) this.#server.clientMemory.changed(this);
+    this.#server.clientMemory.changed(this);
     this.#server.needsFlush(this);
   }
 
@@ -361,7 +359,7 @@ export class ClientConnection
     const isSent = this.sendOutput();
     // How much of a batched write was sent is known only after the batch.
     if (this.throttle.isOn) this.resumeSoon();
-    if (this.#server.clientMemory.isOn) this.#server.clientMemory.changed(this);
+    this.#server.clientMemory.changed(this);
     if (isSent && this.session.isClosing) {
       this.link.end();
       this.#isDestroyed = true;

@@ -1,4 +1,5 @@
 /** Registers the buffers of a data server in its memory account, and reports their sizes. */
+import { memoryOf } from '../../database/engine/client-line.ts';
 import type { BufferMetrics } from '../../database/engine/stats/memory-stats.ts';
 import type { Server } from '../server.ts';
 
@@ -6,7 +7,7 @@ export function registerBuffers(server: Server): void {
   const { clientMemory, config } = server;
   const { account } = server.engine;
   account.register({
-    bytes: () => server.memory.clientBytes,
+    bytes: () => clientBytes(server),
     limited: {
       bytes: () => clientMemory.limitedBytes,
       exemptBytes: () => clientMemory.exemptBytes,
@@ -38,6 +39,14 @@ export function registerBuffers(server: Server): void {
   if (cluster === undefined) return;
   account.register({ bytes: () => cluster.bus.heldBytes });
   account.register({ bytes: () => cluster.ends.buffers.input + cluster.ends.buffers.output });
+}
+
+/** The buffers of all clients and of the primary, plus an estimate per session. */
+export function clientBytes({ clientMemory, clients, engine, replication }: Server): number {
+  clients.countChanged();
+  const primary = replication.link?.session;
+  const isConnected = primary !== undefined && engine.sessions.has(primary.id);
+  return clientMemory.bytes + (isConnected ? memoryOf(primary) : 0);
 }
 
 /** INFO and MEMORY both report these figures, so they cannot disagree. */

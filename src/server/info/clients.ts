@@ -5,9 +5,6 @@ import type { InfoField, InfoSection } from '../../database/engine/info/info.ts'
 import type { PauseReason } from '../../database/engine/pause.ts';
 import type { Runtime } from '../runtime.ts';
 
-/** A client counts as active for this long after it has sent something, as in Redis. */
-const activeMs = 512;
-
 const pauseReasons: Readonly<Record<PauseReason, string>> = {
   client: 'client_pause',
   shutdown: 'shutdown_in_progress',
@@ -25,19 +22,13 @@ export function clientsSection(node: Runtime): InfoSection {
     fields: () => {
       const { clients, config, engine, peers } = node;
       const { blocking, sessions, waits } = engine;
-      let inputMax = engine.stats.inputPeak.at(engine.keyspace.nowMs);
-      let outputMax = engine.stats.outputPeak.at(engine.keyspace.nowMs);
-      let deadlines = 0;
-      let subscribers = 0;
-      let active = 0;
-      for (const session of sessions.values()) {
-        const { blocked, carrier, isForwarded, lastReadMs, subscriptions } = session;
-        inputMax = Math.max(inputMax, carrier.queryBytes + carrier.queryFreeBytes);
-        outputMax = Math.max(outputMax, carrier.outputBytes);
-        if (blocked !== undefined && blocked.deadlineMs > 0) deadlines++;
-        if (subscriptions !== undefined) subscribers++;
-        if (!isForwarded && engine.keyspace.nowMs - lastReadMs < activeMs) active++;
-      }
+      const { nowMs } = engine.keyspace;
+      // The tick notes the buffers of every client once a second.
+      const own = engine.running?.carrier;
+      const ownInput = own === undefined ? 0 : own.queryBytes + own.queryFreeBytes;
+      const inputMax = Math.max(engine.stats.inputPeak.at(nowMs), ownInput);
+      const outputMax = Math.max(engine.stats.outputPeak.at(nowMs), own?.outputBytes ?? 0);
+      clients.countChanged();
       return [
         ['connected_clients', sessions.size - peers.replicas - clients.adopted],
         ['cluster_connections', peers.busConnections],
@@ -46,10 +37,10 @@ export function clientsSection(node: Runtime): InfoSection {
         ['client_recent_max_output_buffer', outputMax],
         ['blocked_clients', blocking.count + waits.count('blocked')],
         ['tracking_clients', engine.tracking.clients],
-        ['pubsub_clients', subscribers],
+        ['pubsub_clients', engine.pubsub.clients],
         ['watching_clients', engine.watched.watchers],
-        ['clients_in_timeout_table', deadlines],
-        ['active_clients', active],
+        ['clients_in_timeout_table', blocking.timedCount],
+        ['active_clients', node.clientMemory.active.at(nowMs)],
         ['total_watched_keys', engine.watched.keys],
         ['total_blocking_keys', blocking.keyCount],
         ['total_blocking_keys_on_nokey', blocking.neededKeyCount],

@@ -75,10 +75,32 @@ export function findBlock(
   start: number,
   end: number,
 ): number {
+  const place = findPlace(view, list, bytes, start, end, -1);
+  return place < 0 ? 0 : blockIn(view, list, place);
+}
+
+/** Returns the index of the block with this name, or -1. The index `hint` is tried first. */
+export function findPlace(
+  view: View,
+  list: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  hint: number,
+): number {
+  const count = blockCount(view, list);
+  if (hint >= 0 && hint < count) {
+    if (compareName(view, blockIn(view, list, hint), bytes, start, end) === 0) return hint;
+  }
   const place = lowerBound(view, list, bytes, start, end);
-  if (place === blockCount(view, list)) return 0;
-  const block = blockIn(view, list, place);
-  return compareName(view, block, bytes, start, end) === 0 ? block : 0;
+  if (place === count) return -1;
+  return compareName(view, blockIn(view, list, place), bytes, start, end) === 0 ? place : -1;
+}
+
+/** Returns the index of the first block whose name does not sort before this block's. */
+function placeOf(view: View, list: number, block: number): number {
+  const start = view.base(block) + nameAt;
+  return lowerBound(view, list, view.bytes(block), start, start + view.i32(block, lengthWord));
 }
 
 /** Creates a block with this name. The owner's words are uninitialized. */
@@ -100,9 +122,7 @@ export function copyBlockOf(arena: Arena, block: number): number {
 /** Inserts a block in name order. Returns the list, which may have moved. */
 export function addBlock(arena: Arena, list: number, block: number): number {
   const count = blockCount(arena, list);
-  const start = arena.base(block) + nameAt;
-  const end = start + arena.i32(block, lengthWord);
-  const place = lowerBound(arena, list, arena.bytes(block), start, end);
+  const place = placeOf(arena, list, block);
   const needed = 4 * (count + 2);
   let grown = list;
   if (list === 0) grown = arena.alloc(needed);
@@ -120,7 +140,7 @@ export function removeBlock(arena: Arena, list: number, block: number): number {
     arena.free(list);
     return 0;
   }
-  let place = 0;
+  let place = placeOf(arena, list, block);
   while (blockIn(arena, list, place) !== block) place++;
   arena.move(list, 4 * (place + 1), 4 * (place + 2), 4 * (count - place - 1));
   arena.setI32(list, 0, count - 1);

@@ -124,9 +124,12 @@ export function isFilterWord(word: string): boolean {
   return name === 'id' || word === 'skipme' || Object.hasOwn(filters, name);
 }
 
-/** Parses the options from argument 2 onward. `skipsSelf` is the default for SKIPME. */
-export function readClientFilter(ctx: Context, skipsSelf: boolean): Test {
-  const { args, session: self } = ctx;
+/**
+ * Returns the clients that match the options from argument 2 onward. `skipsSelf` is the default for
+ * SKIPME.
+ */
+export function filteredClients(ctx: Context, skipsSelf: boolean): Session[] {
+  const { args, engine, session: self } = ctx;
   const byOption = new Map<string, Test>();
   const wantedIds = new Set<number>();
   const excludedIds = new Set<number>();
@@ -153,7 +156,11 @@ export function readClientFilter(ctx: Context, skipsSelf: boolean): Test {
   }
   const tests = [...byOption.values()];
   if (isSelfLeftOut) tests.push((session) => session !== self);
-  return (session) => tests.every((test) => test(session));
+  const candidates =
+    wantedIds.size === 0
+      ? [...engine.sessions.values()]
+      : [...wantedIds].sort((a, b) => a - b).flatMap((id) => engine.sessions.get(id) ?? []);
+  return tests.reduce((sessions, test) => sessions.filter(test), candidates);
 }
 
 /** Parses client IDs up to the next option and returns that option's index. */

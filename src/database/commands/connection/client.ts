@@ -6,7 +6,7 @@ import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { Session } from '../../engine/session.ts';
 import { replyHelp } from '../help.ts';
-import { isFilterWord, readClientFilter } from './client-filter.ts';
+import { filteredClients, isFilterWord } from './client-filter.ts';
 import { clientHelp } from './client-help.ts';
 import { checkClientName, isClientWord } from './client-name.ts';
 import { caching, getRedirect, tracking, trackingInfo } from './client-tracking.ts';
@@ -67,9 +67,7 @@ function listed(ctx: Context): Iterable<Session> {
   const { sessions } = engine;
   if (args.count === 2) return sessions.values();
   if (args.count === 3) fail(replyErrors.syntax);
-  if (!args.is(2, 'id') || hasMoreThanIds(ctx)) {
-    return [...sessions.values()].filter(readClientFilter(ctx, false));
-  }
+  if (!args.is(2, 'id') || hasMoreThanIds(ctx)) return filteredClients(ctx, false);
   const named: Session[] = [];
   for (let i = 3; i < args.count; i++) {
     const session = sessions.get(args.integer(i, 'ERR Invalid client ID'));
@@ -93,15 +91,15 @@ function hasMoreThanIds({ args }: Context): boolean {
 function kill(ctx: Context): void {
   const { args, reply } = ctx;
   if (args.count > 3) {
-    reply.integer(killMeant(ctx, readClientFilter(ctx, true)));
+    reply.integer(close(ctx, filteredClients(ctx, true)));
     const user = onlyFilteredUser(ctx);
     if (user !== undefined) ctx.engine.acl.killed?.(user);
     return;
   }
   const address = args.text(2);
-  if (killMeant(ctx, ({ carrier }) => carrier.remoteAddress === address) === 0) {
-    fail('ERR No such client');
-  }
+  const all = [...ctx.engine.sessions.values()];
+  const meant = all.filter(({ carrier }) => carrier.remoteAddress === address);
+  if (close(ctx, meant) === 0) fail('ERR No such client');
   reply.ok();
 }
 
@@ -116,17 +114,12 @@ function onlyFilteredUser({ args }: Context): string | undefined {
 }
 
 /**
- * Closes the matching clients and returns their number. If the calling client matches, it is closed
- * only after its reply has been sent.
+ * Closes the clients and returns their number. The calling client is closed only after its reply
+ * has been sent.
  */
-function killMeant({ engine, session }: Context, isMeant: (other: Session) => boolean): number {
-  let killed = 0;
-  for (const other of [...engine.sessions.values()]) {
-    if (!isMeant(other)) continue;
-    other.carrier.close(other === session ? 'afterReplies' : 'now');
-    killed++;
-  }
-  return killed;
+function close({ session }: Context, clients: readonly Session[]): number {
+  for (const other of clients) other.carrier.close(other === session ? 'afterReplies' : 'now');
+  return clients.length;
 }
 
 /** CLIENT PAUSE timeout [WRITE | ALL] */

@@ -27,6 +27,7 @@ import { countArgument, idArgument, isMarkAt } from './stream-arguments.ts';
 import { createConsumer, findConsumer, shown } from './stream-consumer.ts';
 import { deliver, delivery, findClaimable } from './stream-delivery.ts';
 import { EntriesReply, type EntryLimit, isLong } from './stream-reply.ts';
+import { StreamWaiter } from './stream-waiter.ts';
 
 const int64Limit = 2 ** 63;
 
@@ -314,6 +315,7 @@ function wait(ctx: Context, isGroup: boolean): void {
     ctx.reply.nullArray();
     return;
   }
+  const after = isGroup ? [] : ids.slice(0, keys).map((id) => new Id().copy(id));
   const options = {
     type: types.stream,
     firstKey: keysAt,
@@ -321,9 +323,11 @@ function wait(ctx: Context, isGroup: boolean): void {
     timeoutMs,
     needsKey: isGroup,
     retryAtMs: settings.claimableMs,
+    waiter: new StreamWaiter(ctx.keyspace, settings, after),
     denied: 'nullArray',
   } as const;
-  args.during(withLastIds(args), () => ctx.block(options));
+  if (isGroup) ctx.block(options);
+  else args.during(withLastIds(args), () => ctx.block(options));
 }
 
 /** Returns the request with each `$` replaced by its resolved ID. */

@@ -5,7 +5,7 @@
  *
  * (1) `bytes` and `evictableBytes` are the sums of the same fields in the `Counted` objects of all
  *     open connections.
- * (2) Nothing is counted unless a memory limit needs the totals (`isOn`).
+ * (2) Unless a memory limit needs the totals (`isOn`), the recount waits for the tick or for INFO.
  * (3) Redis stores a large argument without copying it, and sends a large value by reference. Here
  *     both are copies. They count toward `maxmemory-clients`, but keys are not evicted for them.
  * (4) The clients bear the cost instead. While the copies exceed a quarter of `maxmemory`, a client
@@ -16,6 +16,7 @@
  */
 import { memoryOf, overflowBytes } from '../client-line.ts';
 import type { Session } from '../session.ts';
+import { RecentCount } from '../stats/recent-count.ts';
 
 /** The unused part of a larger query buffer is a copy; see (3). */
 export const largeQueryBytes = 1024 * 1024;
@@ -28,6 +29,7 @@ export class Counted {
   bytes = 0;
   copyBytes = 0;
   evictableBytes = 0;
+  lastReadMs = Number.NEGATIVE_INFINITY;
   isChanged = false;
 }
 
@@ -44,6 +46,8 @@ export class ClientMemory {
   bytes = 0;
   /** Memory of the clients that are subject to `maxmemory-clients`. */
   evictableBytes = 0;
+  /** The clients that have recently sent something. */
+  readonly active = new RecentCount();
   /** `maxmemory`, or 0. */
   limitBytes = 0;
   /** What the machine or container can spare for copies, besides `maxmemory`. */
@@ -56,7 +60,7 @@ export class ClientMemory {
 
   /** The part of `bytes` that does not count toward `maxmemory`. */
   get exemptBytes(): number {
-    return this.#copyBytes;
+    return this.isOn ? this.#copyBytes : 0;
   }
 
   /** The memory that counts toward `maxmemory`. */
@@ -66,7 +70,7 @@ export class ClientMemory {
   }
 
   get hasRoom(): boolean {
-    return this.#copyBytes < this.spareBytes;
+    return this.exemptBytes < this.spareBytes;
   }
 
   /** Returns true if the client's next request should wait; see (4). */
@@ -85,7 +89,7 @@ export class ClientMemory {
     return this.#copyBytes > bytesMax;
   }
 
-  /** Schedules a recount at the end of the event. */
+  /** Schedules a recount; see (2). */
   changed(holder: Holder): void {
     if (holder.counted.isChanged) return;
     holder.counted.isChanged = true;
@@ -121,6 +125,10 @@ export class ClientMemory {
     this.evictableBytes += evictableBytes - counted.evictableBytes;
     counted.bytes = bytes;
     counted.evictableBytes = evictableBytes;
+    const isOwn = !session.isClosed && !session.isForwarded;
+    const lastReadMs = isOwn ? session.lastReadMs : Number.NEGATIVE_INFINITY;
+    this.active.move(counted.lastReadMs, lastReadMs);
+    counted.lastReadMs = lastReadMs;
   }
 }
 

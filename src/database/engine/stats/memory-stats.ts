@@ -3,10 +3,9 @@
  * else appears only in `resident` and `unaccounted`.
  */
 import type { Host } from '../../../common/platform/host.ts';
-import { memoryOf, overflowBytes } from '../client-line.ts';
 import type { Engine } from '../engine.ts';
 
-type MemoryStatsEngine = Pick<Engine, 'account' | 'keyspace' | 'sessions' | 'tracking'>;
+type MemoryStatsEngine = Pick<Engine, 'account' | 'keyspace' | 'tracking'>;
 
 export interface MemoryMetrics {
   readonly used: number;
@@ -65,6 +64,7 @@ export interface DatabaseMemory {
 export class MemoryWatch {
   readonly #engine: MemoryStatsEngine;
   readonly #host: Host;
+  readonly #clientBytes: () => number;
   /** Usage before any key or client existed. */
   readonly startupBytes: number;
   /** The most that buffers outside `maxmemory` have held, at the times of the samples. */
@@ -72,7 +72,8 @@ export class MemoryWatch {
   #peakBytes = 0;
   #peakAtMs = 0;
 
-  constructor(engine: MemoryStatsEngine, host: Host) {
+  constructor(engine: MemoryStatsEngine, host: Host, clientBytes: () => number) {
+    this.#clientBytes = clientBytes;
     this.#engine = engine;
     this.#host = host;
     this.startupBytes = engine.keyspace.arena.usedBytes;
@@ -115,7 +116,7 @@ export class MemoryWatch {
       arena: arena.usedBytes,
       active: arena.activeBytes,
       mapped: arena.residentBytes,
-      clients: this.clientBytes,
+      clients: this.#clientBytes(),
       databases,
       keys: keyspace.databases.reduce((keys, { size }) => keys + size, 0),
       overhead,
@@ -136,16 +137,5 @@ export class MemoryWatch {
         keyTable: keys,
         expiryTable: expiring,
       }));
-  }
-
-  /** The actual buffers, plus an estimate per session. */
-  get clientBytes(): number {
-    let bytes = 0;
-    for (const session of this.#engine.sessions.values()) {
-      bytes += memoryOf(session);
-      // A replica's pending output is in the shared buffer.
-      if (session.isReplica) bytes -= overflowBytes(session);
-    }
-    return bytes;
   }
 }

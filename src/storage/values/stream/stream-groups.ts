@@ -253,6 +253,13 @@ export class StreamGroups {
     return order;
   }
 
+  /** Returns the earliest delivery time of the group's pending entries, or infinity. */
+  oldestDeliveryMs(group: number): number {
+    const cursor = this.#cursor;
+    const hasPending = cursor.first(this.orderOf(group));
+    return hasPending ? cursor.readId(this.#id).first : Number.POSITIVE_INFINITY;
+  }
+
   /** Removes the selected entry from the delivery index, before it is updated or deleted. */
   #leaveOrder(group: number, id: Id): void {
     const order = this.#arena.i32(group, groupWords.order);

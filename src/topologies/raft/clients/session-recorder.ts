@@ -22,7 +22,7 @@ import {
   wordsOf,
 } from './session-state.ts';
 
-type SessionRecorderEngine = Pick<Engine, 'acl' | 'deadlineSet' | 'tracking'>;
+type SessionRecorderEngine = Pick<Engine, 'acl' | 'blocking' | 'deadlineSet' | 'tracking'>;
 
 const writer = new ChangeWriter();
 
@@ -144,7 +144,7 @@ export function withDeadline(
   run();
   if (deadlineMs === 0 || session.blocked === undefined) return;
   if (session.commandsRun !== commandsRun || session.blocked.deadlineMs === 0) return;
-  session.blocked = { ...session.blocked, deadlineMs };
+  engine.blocking.setDeadline(session, deadlineMs);
   engine.deadlineSet.notify(deadlineMs);
 }
 
