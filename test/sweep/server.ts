@@ -13,6 +13,8 @@ import { encode } from './template.ts';
 export interface ServerOptions {
   readonly program: string;
   readonly heapMb: number;
+  /** Options for Node.js, which replace the one that sets `heapMb`. */
+  readonly nodeOptions?: readonly string[];
 }
 
 /** A server that is silent for this long counts as hanging. */
@@ -26,14 +28,15 @@ export class Server {
   readonly port: number;
   readonly #process: ServerProcess;
 
-  private constructor({ heapMb, program }: ServerOptions, port: number, args: readonly string[]) {
+  private constructor(options: ServerOptions, port: number, args: readonly string[]) {
+    const { heapMb, nodeOptions = [`--max-old-space-size=${heapMb}`], program } = options;
     const directory = mkdtempSync(join(tmpdir(), 'starling-sweep-'));
     const all = ['--port', `${port}`, '--save', '', ...settings.split(/\s+/), ...args];
     if (args.includes('--sentinel')) {
       writeFileSync(join(directory, 'sentinel.conf'), '');
       all.unshift('sentinel.conf');
     }
-    const command = [process.execPath, `--max-old-space-size=${heapMb}`, program, ...all];
+    const command = [process.execPath, ...nodeOptions, program, ...all];
     this.port = port;
     this.#process = new ServerProcess(command, { directory, ownsDirectory: true });
   }
@@ -47,6 +50,10 @@ export class Server {
     const isSentinel = args.includes('--sentinel');
     await server.#process.line(isSentinel ? 'Sentinel ID is' : 'Ready to accept connections');
     return server;
+  }
+
+  get log(): string {
+    return this.#process.log;
   }
 
   /** Kills the server. Returns the lines of its log that explain a failure, if there are any. */
@@ -87,6 +94,11 @@ export class Client {
       clearTimeout(timer);
     }
     return Buffer.concat(chunks).subarray(0, -markerReply.length);
+  }
+
+  /** Sends requests whose replies may never come. */
+  send(requests: readonly Buffer[]): Promise<unknown> {
+    return new Promise((resolve) => this.#socket.write(Buffer.concat(requests), resolve));
   }
 
   async run(request: string): Promise<string> {

@@ -11,7 +11,7 @@
  *     $N, $H         the size, and half of it
  *     $R             the bulk string that ends the previous reply
  *     $P             the port of the replica, which the caller fills in
- *     ~              a space
+ *     ~ and \n       a space and a line feed
  *     :name          the key of a fixture. As a whole step, it only asks for the fixture
  *     +name          the key `copy`, which starts as a copy of the fixture
  *     A => text      A fails with an error that matches this regular expression
@@ -115,6 +115,7 @@ function encodeWords(words: string[], size: number, previous?: Buffer): Buffer[]
 function argument(word: string, size: number): Buffer {
   const text = word
     .replaceAll('~', ' ')
+    .replaceAll('\\n', '\n')
     .replace(/<(.+?)>/g, (_, part) => repeated(numbered(part, size), size).toString());
   return Buffer.from(bulk(text));
 }
