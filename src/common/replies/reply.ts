@@ -51,6 +51,11 @@ export function isTruncated(reply: Reply): boolean {
   return isObject(reply) && 'part' in reply;
 }
 
+/** The length of a string, or the size of a reply, before the server truncated it. */
+export function lengthOf(reply: Reply): number {
+  return isObject(reply) && 'part' in reply ? reply.of : bytesOf(reply).length;
+}
+
 export function numberOf(reply: Reply | undefined): number {
   return Number(bytesOf(reply) || Number.NaN);
 }

@@ -112,10 +112,18 @@ export function promptCommand(args: readonly string[]): string {
  * Formats a redis-cli invocation for a shell. If the arguments have bytes that a shell would alter,
  * the command is escaped and piped to redis-cli's standard input.
  */
-export function shellCommand(args: readonly string[], address: string): string {
+export function shellCommand(
+  args: readonly string[],
+  address: string,
+  { database = 0, isCluster = false } = {},
+): string {
   const colon = address.lastIndexOf(':');
   const host = address.slice(0, colon).replace(/^\[|\]$/g, '');
-  const program = `redis-cli -h ${shellWord(host)} -p ${shellWord(address.slice(colon + 1))}`;
+  const server = /^[/\\]/.test(address)
+    ? ['-s', address]
+    : ['-h', host, '-p', address.slice(colon + 1)];
+  const options = [...(isCluster ? ['-c'] : []), ...(database === 0 ? [] : ['-n', `${database}`])];
+  const program = ['redis-cli', ...server, ...options].map(shellWord).join(' ');
   const isPlain = args.every((arg) => arg !== '' && /^[\x20-\x7e]+$/.test(arg));
   if (isPlain) return [program, ...args.map(shellWord)].join(' ');
   return `printf '%s\\n' ${shellWord(promptCommand(args))} | ${program}`;

@@ -16,7 +16,8 @@ export function readUsers(reply: Reply): AclUser[] {
 
 /** Parses `user NAME on #HASH ~keys &channels +commands (selector)`. */
 function userOf(line: string): AclUser {
-  const start = line.indexOf(' on ') < 0 ? line.indexOf(' off') : line.indexOf(' on ');
+  // A name has no spaces.
+  const start = line.indexOf(' ', 'user '.length);
   const name = line.slice('user '.length, start);
   const words = line.slice(start + 1).match(/\([^)]*\)|\S+/g) ?? [];
   const rules = words.filter((word) => !word.startsWith('#') && word !== 'sanitize-payload');

@@ -52,7 +52,7 @@ interface Body {
   readonly type: string;
   readonly length: number;
   /**
-   * The number of leading bytes to keep. It is less than `length` only if the `Allowance` runs out.
+   * The number of leading bytes to keep. It is less than `length` only because of the `Allowance`.
    */
   readonly kept: number;
   bytes: Uint8Array<ArrayBuffer>;
@@ -67,6 +67,8 @@ export interface Allowance {
   bytes: number;
   /** True if any data was discarded. */
   isSpent: boolean;
+  /** Only this much of each bulk string is kept. That does not count as discarding. */
+  stringBytesMax?: number | undefined;
 }
 
 /** The number of bytes charged to the `Allowance` for each element of an aggregate. */
@@ -243,7 +245,8 @@ export class ReplyParser {
   #bodyBegun(type: string, length: number): Step {
     if (length === -1 && type === '$') return nullReply;
     if (!(length >= 0 && length <= replyBulkBytesMax)) return this.#break('invalid bulk length');
-    this.#body = { type, length, kept: this.#allowed(length), bytes: noBytes, seen: 0 };
+    const wanted = Math.min(length, (type === '$' && this.#allowance?.stringBytesMax) || length);
+    this.#body = { type, length, kept: this.#allowed(wanted), bytes: noBytes, seen: 0 };
     return 'go on';
   }
 
@@ -288,7 +291,10 @@ export class ReplyParser {
   #bodyDone(body: Body): Step {
     const bytes = body.bytes;
     assert(bytes.length === body.kept, 'reply: a body fills its memory');
-    if (body.type === '$') return { is: 'bulk', bytes };
+    if (body.type === '$') {
+      const isClipped = body.kept < body.length && this.#allowance?.isSpent === false;
+      return isClipped ? { is: 'bulk', bytes, fullLength: body.length } : { is: 'bulk', bytes };
+    }
     if (body.type === '!') return { is: 'error', text: latin1(bytes, 0, bytes.length) };
     if (bytes.length < 4 || bytes[3] !== colon) return this.#break('invalid verbatim text');
     return { is: 'verbatim', format: latin1(bytes, 0, 3), bytes: bytes.subarray(4) };

@@ -9,7 +9,8 @@ export type Reply =
   | { readonly is: 'error'; readonly text: string }
   /** `value` is a bigint if a JavaScript number would lose precision. */
   | { readonly is: 'integer'; readonly value: number | bigint }
-  | { readonly is: 'bulk'; readonly bytes: Uint8Array }
+  /** `fullLength` is set if only the start of the string was kept. */
+  | { readonly is: 'bulk'; readonly bytes: Uint8Array; readonly fullLength?: number }
   | { readonly is: 'null' }
   | { readonly is: 'array' | 'set' | 'push'; readonly items: readonly Reply[] }
   | { readonly is: 'map'; readonly entries: readonly Entry[] }

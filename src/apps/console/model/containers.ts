@@ -6,24 +6,29 @@
  * (2) An element is shown and edited as a list of `parts`, which holds one byte string per column.
  * (3) To rename an element, the console adds the new element before it removes the old one. In the
  *     other order, renaming the only element would delete the key and its TTL.
+ * (4) An edit or a removal requires that the element is as it was shown. An addition or a rename
+ *     requires that the new name is free.
  */
 import { byteText } from '../../../common/base/byte-text.ts';
 import {
   bytesOf,
   errorOf,
   isTruncated,
+  lengthOf,
   listOf,
   numberOf,
   pairsOf,
   type Reply,
 } from '../../../common/replies/reply.ts';
 import { micros, unknown } from '../../../common/replies/units.ts';
-import type { Change, Words } from './edits.ts';
+import type { Basis, Change, Words } from './edits.ts';
 
 export interface Element {
   /** Unique among the elements of a value. */
   readonly id: string;
   readonly parts: readonly string[];
+  /** The full length of each part. Set only if a part is too long, and holds only its start. */
+  readonly lengths?: readonly number[];
 }
 
 export interface Page {
@@ -68,27 +73,35 @@ const scanPage = (elements: readonly Element[], cursor: Reply | undefined): Page
   return { elements, next: next === '0' || next === '' ? undefined : next };
 };
 
-/** A page with fewer elements than requested is the last one, unless the reply was truncated. */
-const isShort = (reply: Reply, elements: readonly Element[], count: number): boolean =>
-  elements.length === 0 || (elements.length < count && !isTruncated(reply));
+function elementOf(cells: readonly Reply[]): Element {
+  const parts = cells.map(bytesOf);
+  if (!cells.some(isTruncated)) return { id: parts[0], parts };
+  const lengths = cells.map(lengthOf);
+  return { id: isTruncated(cells[0]) ? `${parts[0]} ${lengths[0]}` : parts[0], parts, lengths };
+}
 
-const rankedPage = (
-  reply: Reply,
-  elements: readonly Element[],
-  at: string,
-  count: number,
-): Page => ({
+const rankedPage = (elements: readonly Element[], at: string, count: number): Page => ({
   elements,
-  next: isShort(reply, elements, count) ? undefined : String(Number(at) + elements.length),
+  next: elements.length < count ? undefined : String(Number(at) + elements.length),
 });
 
-/** Returns only the complete pairs, because the last pair of a truncated reply may be cut off. */
-const wholePairs = (reply: Reply): (readonly Reply[])[] =>
-  listOf(reply)
-    .map(listOf)
-    .filter(({ length }) => length === 2);
+/** Requires that the command still returns the element's second part. */
+const unchanged = (command: Words, { lengths, parts }: Element): Basis => ({
+  command,
+  reply: parts[1],
+  length: lengths?.[1],
+});
+
+const free = (command: Words, reply: string | null, what: string): Basis => ({
+  command,
+  reply,
+  problem: `${what} already exists.`,
+});
 
 const rangeEnd = (at: string, count: number): string => String(Number(at) + count - 1);
+
+const freeField = (key: string, field: string): Basis =>
+  free(['HEXISTS', key, field], '0', 'A field with this name');
 
 const hash: Container = {
   columns: ['Field', 'Value', 'TTL'],
@@ -101,11 +114,7 @@ const hash: Container = {
   readPage: (key, at, count) => ['HSCAN', key, at, 'COUNT', String(count)],
   page: (reply) => {
     const [cursor, fields] = listOf(reply);
-    const elements = pairsOf(fields).map(([field, value]) => ({
-      id: bytesOf(field),
-      parts: [bytesOf(field), bytesOf(value)],
-    }));
-    return scanPage(elements, cursor);
+    return scanPage(pairsOf(fields).map(elementOf), cursor);
   },
   details: {
     read: (key, fields) => [
@@ -117,25 +126,28 @@ const hash: Container = {
     },
   },
   add: (key, [field, value]) => ({
+    bases: [freeField(key, field)],
     commands: [['HSET', key, field, value]],
-    keepsTtl: { from: field, to: field },
   }),
-  edit: (key, { parts: [oldField, oldValue] }, [field, value]) => ({
-    bases: [{ command: ['HGET', key, oldField], reply: oldValue }],
-    commands: [
-      ['HSET', key, field, value],
-      ...(field === oldField ? [] : [['HDEL', key, oldField]]),
+  edit: (key, old, [field, value]) => ({
+    bases: [
+      unchanged(['HGET', key, old.id], old),
+      ...(field === old.id ? [] : [freeField(key, field)]),
     ],
-    keepsTtl: { from: oldField, to: field },
+    commands: [['HSET', key, field, value], ...(field === old.id ? [] : [['HDEL', key, old.id]])],
+    keepsTtl: { from: old.id, to: field },
   }),
-  remove: (key, { parts: [field] }) => ({ commands: [['HDEL', key, field]] }),
+  remove: (key, old) => ({
+    bases: [unchanged(['HGET', key, old.id], old)],
+    commands: [['HDEL', key, old.id]],
+  }),
 };
 
 /**
  * LREM removes by value, not by index. To remove one particular list element, the console first
  * overwrites it with this placeholder and then removes the placeholder.
  */
-const removed = '\0removed by the console\0';
+const removed = `\0removed by the console ${Math.random()}\0`;
 
 const list: Container = {
   columns: ['Index', 'Value'],
@@ -147,25 +159,29 @@ const list: Container = {
   editFields: ['Value'],
   readPage: (key, at, count) => ['LRANGE', key, at, rangeEnd(at, count)],
   page: (reply, at, count) => {
-    const elements = listOf(reply).map((value, i) => {
-      const position = String(Number(at) + i);
-      return { id: position, parts: [position, bytesOf(value)] };
-    });
-    return rankedPage(reply, elements, at, count);
+    const elements = listOf(reply).map((value, i) => elementOf([Number(at) + i, value]));
+    return rankedPage(elements, at, count);
   },
   add: (key, [value]) => ({ commands: [['RPUSH', key, value]] }),
-  edit: (key, { parts: [position, old] }, [value]) => ({
-    bases: [{ command: ['LINDEX', key, position], reply: old }],
-    commands: [['LSET', key, position, value]],
+  edit: (key, old, [value]) => ({
+    bases: [unchanged(['LINDEX', key, old.id], old)],
+    commands: [['LSET', key, old.id, value]],
   }),
-  remove: (key, { parts: [position, old] }) => ({
-    bases: [{ command: ['LINDEX', key, position], reply: old }],
+  remove: (key, old) => ({
+    bases: [unchanged(['LINDEX', key, old.id], old)],
     commands: [
-      ['LSET', key, position, removed],
+      ['LSET', key, old.id, removed],
       ['LREM', key, '1', removed],
     ],
   }),
 };
+
+const isMember = (key: string, member: string): Basis => ({
+  command: ['SISMEMBER', key, member],
+  reply: '1',
+});
+const freeMember = (key: string, member: string): Basis =>
+  free(['SISMEMBER', key, member], '0', 'This member');
 
 const set: Container = {
   columns: ['Member'],
@@ -178,17 +194,17 @@ const set: Container = {
   readPage: (key, at, count) => ['SSCAN', key, at, 'COUNT', String(count)],
   page: (reply) => {
     const [cursor, members] = listOf(reply);
-    const elements = listOf(members).map((member) => ({
-      id: bytesOf(member),
-      parts: [bytesOf(member)],
-    }));
-    return scanPage(elements, cursor);
+    return scanPage(
+      listOf(members).map((member) => elementOf([member])),
+      cursor,
+    );
   },
-  add: (key, [member]) => ({ commands: [['SADD', key, member]] }),
-  edit: (key, { parts: [old] }, [member]) => ({
-    commands: [['SADD', key, member], ...(old === member ? [] : [['SREM', key, old]])],
+  add: (key, [member]) => ({ bases: [freeMember(key, member)], commands: [['SADD', key, member]] }),
+  edit: (key, { id }, [member]) => ({
+    bases: [isMember(key, id), ...(id === member ? [] : [freeMember(key, member)])],
+    commands: [['SADD', key, member], ...(id === member ? [] : [['SREM', key, id]])],
   }),
-  remove: (key, { parts: [member] }) => ({ commands: [['SREM', key, member]] }),
+  remove: (key, { id }) => ({ bases: [isMember(key, id)], commands: [['SREM', key, id]] }),
 };
 
 /**
@@ -202,6 +218,9 @@ function checkedScore(score: string): string {
   return String(value);
 }
 
+const unscored = (key: string, member: string): Basis =>
+  free(['ZSCORE', key, member], null, 'This member');
+
 const sortedSet: Container = {
   columns: ['Member', 'Score'],
   noun: 'member',
@@ -211,21 +230,25 @@ const sortedSet: Container = {
   addFields: ['Member', 'Score'],
   editFields: ['Member', 'Score'],
   readPage: (key, at, count) => ['ZRANGE', key, at, rangeEnd(at, count), 'WITHSCORES'],
-  page: (reply, at, count) => {
-    const elements = wholePairs(reply).map(([member, score]) => ({
-      id: bytesOf(member),
-      parts: [bytesOf(member), bytesOf(score)],
-    }));
-    return rankedPage(reply, elements, at, count);
-  },
-  add: (key, [member, score]) => ({ commands: [['ZADD', key, score, member]] }),
-  edit: (key, { parts: [old] }, [member, score]) => ({
+  page: (reply, at, count) => rankedPage(pairsOf(reply).map(elementOf), at, count),
+  add: (key, [member, score]) => ({
+    bases: [unscored(key, member)],
+    commands: [['ZADD', key, score, member]],
+  }),
+  edit: (key, old, [member, score]) => ({
+    bases: [
+      unchanged(['ZSCORE', key, old.id], old),
+      ...(old.id === member ? [] : [unscored(key, member)]),
+    ],
     commands: [
       ['ZADD', key, checkedScore(score), member],
-      ...(old === member ? [] : [['ZREM', key, old]]),
+      ...(old.id === member ? [] : [['ZREM', key, old.id]]),
     ],
   }),
-  remove: (key, { parts: [member] }) => ({ commands: [['ZREM', key, member]] }),
+  remove: (key, old) => ({
+    bases: [unchanged(['ZSCORE', key, old.id], old)],
+    commands: [['ZREM', key, old.id]],
+  }),
 };
 
 const stream: Container = {
@@ -240,10 +263,10 @@ const stream: Container = {
   page: (reply, _, count) => {
     const elements = listOf(reply).map((entry) => {
       const [id, fields] = listOf(entry);
-      return { id: bytesOf(id), parts: [bytesOf(id), ...listOf(fields).map(bytesOf)] };
+      return elementOf([id, ...listOf(fields)]);
     });
     const last = elements.at(-1)?.id;
-    return { elements, next: isShort(reply, elements, count) ? undefined : `(${last}` };
+    return { elements, next: elements.length < count ? undefined : `(${last}` };
   },
   add: (key, fields) => ({ commands: [['XADD', key, '*', ...fields]] }),
   remove: (key, { id }) => ({ commands: [['XDEL', key, id]] }),
@@ -261,29 +284,39 @@ const array: Container = {
   editFields: ['Value'],
   readPage: (key, at, count) => ['ARSCAN', key, at, String(arrayIndexMax), 'LIMIT', String(count)],
   page: (reply, _, count) => {
-    const elements = wholePairs(reply).map(([index, value]) => ({
-      id: bytesOf(index),
-      parts: [bytesOf(index), bytesOf(value)],
-    }));
+    const elements = pairsOf(reply).map(elementOf);
     const next = BigInt(elements.at(-1)?.id ?? 0) + 1n;
-    const isLast = isShort(reply, elements, count) || next > arrayIndexMax;
+    const isLast = elements.length < count || next > arrayIndexMax;
     return { elements, next: isLast ? undefined : String(next) };
   },
-  add: (key, [index, value]) => ({ commands: [['ARSET', key, index, value]] }),
-  edit: (key, { parts: [index, old] }, [value]) => ({
-    bases: [{ command: ['ARGET', key, index], reply: old }],
+  add: (key, [index, value]) => ({
+    bases: [free(['ARGET', key, index], null, 'An element with this index')],
     commands: [['ARSET', key, index, value]],
   }),
-  remove: (key, { id }) => ({ commands: [['ARDEL', key, id]] }),
+  edit: (key, old, [value]) => ({
+    bases: [unchanged(['ARGET', key, old.id], old)],
+    commands: [['ARSET', key, old.id, value]],
+  }),
+  remove: (key, old) => ({
+    bases: [unchanged(['ARGET', key, old.id], old)],
+    commands: [['ARDEL', key, old.id]],
+  }),
 };
 
 const componentsShown = 8;
 
 function vectorText(reply: Reply | undefined): string {
-  const components = listOf(reply).map(numberOf);
+  const components = reply === undefined || isTruncated(reply) ? [] : listOf(reply).map(numberOf);
   const shown = components.slice(0, componentsShown).map((one) => Number(one.toPrecision(4)));
   const more = components.length > componentsShown ? ', ...' : '';
   return components.length === 0 ? byteText(unknown) : shown.join(', ') + more;
+}
+
+/** An element without attributes has the same reply to VGETATTR as one that is gone. */
+function unchangedVector(key: string, { id, parts: [, attributes] }: Element): Basis[] {
+  const exists = { command: ['VISMEMBER', key, id], reply: '1' };
+  if (attributes === byteText(unknown)) return [exists];
+  return [exists, { command: ['VGETATTR', key, id], reply: attributes || null }];
 }
 
 const vectorSet: Container = {
@@ -299,17 +332,19 @@ const vectorSet: Container = {
   editFields: ['Attributes'],
   readPage: (key, at, count) => ['VRANGE', key, at, '+', String(count)],
   page: (reply, _, count) => {
-    const elements = listOf(reply).map((name) => ({ id: bytesOf(name), parts: [bytesOf(name)] }));
-    return {
-      elements,
-      next: isShort(reply, elements, count) ? undefined : `(${elements.at(-1)?.id}`,
-    };
+    const elements = listOf(reply).map((name) => elementOf([name]));
+    const last = elements.at(-1);
+    // The start of a name sorts before the name, so a page that began there would repeat it.
+    const after = `(${last?.parts[0]}${last?.lengths ? '\xff' : ''}`;
+    return { elements, next: elements.length < count ? undefined : after };
   },
   details: {
     read: (key, elements) =>
       ['VGETATTR', 'VEMB'].flatMap((name) => elements.map(({ id }) => [name, key, id])),
     parts: (replies, index) => [
-      errorOf(replies[index]) === undefined ? bytesOf(replies[index]) : byteText(unknown),
+      errorOf(replies[index]) === undefined && !isTruncated(replies[index])
+        ? bytesOf(replies[index])
+        : byteText(unknown),
       vectorText(replies[replies.length / 2 + index]),
     ],
   },
@@ -317,14 +352,15 @@ const vectorSet: Container = {
     const values = vector.match(/[^\s,[\]]+/g) ?? [];
     const more = attributes === '' ? [] : ['SETATTR', attributes];
     return {
+      bases: [free(['VISMEMBER', key, element], '0', 'This element')],
       commands: [['VADD', key, 'VALUES', String(values.length), ...values, element, ...more]],
     };
   },
-  edit: (key, { parts: [element, old] }, [attributes]) => ({
-    bases: [{ command: ['VGETATTR', key, element], reply: old }],
-    commands: [['VSETATTR', key, element, attributes]],
+  edit: (key, old, [attributes]) => ({
+    bases: unchangedVector(key, old),
+    commands: [['VSETATTR', key, old.id, attributes]],
   }),
-  remove: (key, { id }) => ({ commands: [['VREM', key, id]] }),
+  remove: (key, old) => ({ bases: unchangedVector(key, old), commands: [['VREM', key, old.id]] }),
 };
 
 /** Keyed by the reply of TYPE. */

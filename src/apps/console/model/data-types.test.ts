@@ -12,7 +12,7 @@ import {
   type TreeNode,
 } from './json-tree.ts';
 import { infoFacts } from './key-types.ts';
-import { indexInfo, ownerOf, readResults } from './search.ts';
+import { indexInfo, readResults } from './search.ts';
 import { lastPeriod, readPoints, seriesInfo, timestampText } from './series.ts';
 
 const map = (fields: Record<string, Reply>): Reply => ({ map: Object.entries(fields) });
@@ -118,15 +118,6 @@ test('a page of results that is too large is read again without fields', async (
   ]);
   assert.deepEqual(hits, [{ key: 'a', score: 1, fields: [] }]);
   assert.match(warnings[0], /too large/);
-});
-
-test('a key is linked to the primary that owns its slot', () => {
-  const nodes = [
-    { address: 'a:1', role: 'primary', slots: [[0, 8191]] },
-    { address: 'b:1', role: 'primary', slots: [[8192, 16383]] },
-  ] as const;
-  assert.deepEqual([ownerOf('foo', nodes), ownerOf('foo{bar}', nodes)], ['b:1', 'a:1']);
-  assert.equal(ownerOf('foo', []), undefined);
 });
 
 test('the facts of a probabilistic type are exact, and a missing one is not zero', () => {

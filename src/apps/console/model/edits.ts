@@ -1,18 +1,23 @@
 /**
- * Builds the commands that apply an edit made in the console. The edit is applied atomically. If it
- * has preconditions (`Basis`), it is applied only if the original value is unchanged.
+ * Builds the commands that apply an edit made in the console. The edit is applied atomically, and
+ * only if its preconditions (`Basis`) hold.
  */
+import { sha1OfText } from '../../../common/base/sha1.ts';
+import { bytesOf, lengthOf, type Reply } from '../../../common/replies/reply.ts';
 
 export type Words = readonly string[];
 
 /**
- * A precondition of an edit: a command that reads the value, and the reply that it returned
- * earlier. The edit is applied only if the command still returns that reply. A nil reply counts as
- * an empty string.
+ * A precondition of an edit: a command that reads the value, and the reply that the user saw. The
+ * edit is applied only if the command still returns that reply. Of an array, the first item counts.
  */
 export interface Basis {
   readonly command: Words;
-  readonly reply: string;
+  readonly reply: string | null;
+  /** The length of the whole reply, if `reply` is only its start. */
+  readonly length?: number | undefined;
+  /** Says what is wrong if the reply differs. By default, another client has changed the value. */
+  readonly problem?: string;
 }
 
 export interface Change {
@@ -20,14 +25,19 @@ export interface Change {
   readonly bases?: readonly Basis[];
   /** Copies the TTL of hash field `from` to field `to`, because HSET clears a field's TTL. */
   readonly keepsTtl?: { readonly from: string; readonly to: string };
+  /** The key that the edit creates, if it renames one. */
+  readonly newKey?: string;
 }
 
-export const changedText = 'The value was changed by another client. Nothing was written.';
+export function refusalText({ problem }: Basis): string {
+  return `${problem ?? 'The value was changed by another client.'} Nothing was written.`;
+}
 
 /**
- * ARGV holds the number of `Basis` entries, then the command and expected reply of each entry, and
- * then the commands of the edit. Every command is preceded by its number of words. The script
- * returns the reply to the last command.
+ * ARGV holds the number of `Basis` entries, then the command, the compared length and the
+ * fingerprint of each entry, and then the commands of the edit. Every command is preceded by its
+ * number of words. The script returns the reply to the last command, or the first error. It checks
+ * all permissions first, because a script cannot undo its writes.
  */
 const script = `local at = 2
 local function take()
@@ -36,22 +46,50 @@ local function take()
   at = at + count + 1
   return words
 end
-for _ = 1, tonumber(ARGV[1]) do
-  local reply = redis.call(unpack(take())) or ''
-  if type(reply) == 'table' then reply = reply[1] and string.format('%.0f', reply[1]) or '' end
-  if reply ~= ARGV[at] then return redis.error_reply('CHANGED ${changedText}') end
-  at = at + 1
+local function failed(reply) return type(reply) == 'table' and reply.err end
+for i = 1, tonumber(ARGV[1]) do
+  local reply = redis.pcall(unpack(take()))
+  if failed(reply) then return reply end
+  if type(reply) == 'table' then reply = reply.ok or reply[1] end
+  if type(reply) == 'number' then reply = string.format('%.0f', reply) end
+  local found = reply and #reply .. ' ' .. redis.sha1hex(reply:sub(1, ARGV[at])) or ''
+  if found ~= ARGV[at + 1] then return redis.error_reply('CHANGED ' .. i) end
+  at = at + 2
 end
-local last
-while at <= #ARGV do last = redis.call(unpack(take())) end
+local steps, last = {}
+while at <= #ARGV do
+  local step = take()
+  if not redis.acl_check_cmd(unpack(step)) then
+    return redis.error_reply('NOPERM This edit needs permission to run ' .. step[1])
+  end
+  steps[#steps + 1] = step
+end
+for _, step in ipairs(steps) do
+  last = redis.pcall(unpack(step))
+  if failed(last) then break end
+end
 return last`;
 
-export function commandsOf(key: string, { bases = [], commands }: Change): Words[] {
+export function scriptOf(key: string, { bases = [], commands, newKey }: Change): Words {
   const withCount = (words: Words): Words => [String(words.length), ...words];
-  if (bases.length > 0) {
-    const checks = bases.flatMap(({ command, reply }) => [...withCount(command), reply]);
-    const steps = commands.flatMap(withCount);
-    return [['EVAL', script, '1', key, String(bases.length), ...checks, ...steps]];
-  }
-  return commands.length === 1 ? [...commands] : [['MULTI'], ...commands, ['EXEC']];
+  const checks = bases.flatMap(({ command, length, reply }) => [
+    ...withCount(command),
+    String(reply?.length ?? 0),
+    reply === null ? '' : `${length ?? reply.length} ${sha1OfText(reply)}`,
+  ]);
+  const keys = withCount(newKey === undefined ? [key] : [key, newKey]);
+  return ['EVAL', script, ...keys, String(bases.length), ...checks, ...commands.flatMap(withCount)];
+}
+
+/** Returns the precondition that an error of the script names, if any. */
+export function brokenBasis({ bases = [] }: Change, error: string): Basis | undefined {
+  return bases[Number(/^CHANGED (\d+)/.exec(error)?.[1]) - 1];
+}
+
+/** Compares as the script does, for a user who may not run scripts. */
+export function holds({ length, reply }: Basis, now: Reply): boolean {
+  const first: Reply = (Array.isArray(now) ? now[0] : now) ?? null;
+  if (first === null || reply === null) return first === reply;
+  const found = typeof first === 'boolean' ? Number(first) : first;
+  return lengthOf(found) === (length ?? reply.length) && bytesOf(found).startsWith(reply);
 }

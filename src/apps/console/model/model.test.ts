@@ -6,13 +6,14 @@ import { bytes, count, micros, span } from '../../../common/replies/units.ts';
 import { readRefusals, readUsers } from '../../../common/replies/users.ts';
 import { commandTimes } from './command-time.ts';
 import { containers } from './containers.ts';
-import { commandsOf } from './edits.ts';
 import { findingsOf } from './findings.ts';
 import { KeyRows } from './groups.ts';
 import { History } from './history.ts';
+import { filterOf, keyFilter } from './key-filter.ts';
 import { isCut } from './slow-log.ts';
 import { hexLines, indentedJson } from './string-forms.ts';
 import { bucketsOf } from './time-line.ts';
+import { withEntry } from './transcript.ts';
 
 test('numbers have units and three digits', () => {
   assert.deepEqual([0, 7.126, 99.96, 9999, 12_345, 1e6, 2.5e9].map(count), [
@@ -36,23 +37,24 @@ test('a missing value is never shown as a number', () => {
 });
 
 test('a rename with an invalid score is refused before the old member is removed', () => {
-  const edit = (score: string): unknown =>
+  const edit = (score: string) =>
     containers.zset.edit?.('k', { id: 'a', parts: ['a', '1'] }, ['b', score]);
   for (const score of ['', 'x', 'nan', '1e999'])
     assert.throws(() => edit(score), /must be a number/);
-  assert.deepEqual(edit('-inf'), {
-    commands: [
-      ['ZADD', 'k', '-inf', 'b'],
-      ['ZREM', 'k', 'a'],
-    ],
-  });
+  assert.deepEqual(edit('-inf')?.commands, [
+    ['ZADD', 'k', '-inf', 'b'],
+    ['ZREM', 'k', 'a'],
+  ]);
 });
 
-test('a truncated page is not the last one, and array indexes keep all 64 bits', () => {
+test('an element that was cut keeps its length, and array indexes keep all 64 bits', () => {
   const { array, list } = containers;
-  assert.equal(list.page({ part: ['a', 'b'], of: 5e6 }, '10', 200).next, '12');
-  const part = [[{ integer: '9007199254740993' }, 'a'], [{ integer: '9007199254740999' }]];
-  assert.equal(array.page({ part, of: 5e6 }, '0', 200).next, '9007199254740994');
+  assert.deepEqual(list.page([{ part: 'a', of: 5e6 }], '10', 1), {
+    elements: [{ id: '10', parts: ['10', 'a'], lengths: [2, 5e6] }],
+    next: '11',
+  });
+  const page = [[{ integer: '9007199254740993' }, 'a']];
+  assert.equal(array.page(page, '0', 1).next, '9007199254740994');
   assert.equal(array.page([[{ integer: '18446744073709551614' }, 'z']], '0', 1).next, undefined);
 });
 
@@ -133,15 +135,33 @@ test('a Sentinel says which primary does not answer', () => {
   );
 });
 
-test('an edit of several commands is one transaction, or one script that checks first', () => {
-  const { set, list } = containers;
-  const element = { id: 'a', parts: ['a'] };
-  assert.deepEqual(commandsOf('k', set.edit?.('k', element, ['b']) ?? { commands: [] }), [
-    ...[['MULTI'], ['SADD', 'k', 'b'], ['SREM', 'k', 'a'], ['EXEC']],
-  ]);
-  const [script, ...more] = commandsOf('k', list.remove('k', { id: '3', parts: ['3', 'old'] }));
-  assert.equal(more.length, 0);
-  assert.deepEqual(script.slice(2, 10), ['1', 'k', '1', '3', 'LINDEX', 'k', '3', 'old']);
+test('a search finds a pattern, a name, and a name as it is displayed', () => {
+  const names = ['a[1]', 'a1', 'a[1]x', 'what?', 'whats', '\0\xff', 'c:\\new', 'c:\new', 'b\\\0'];
+  const found = (typed: string): string[] => names.filter(keyFilter(filterOf(typed)).has);
+  assert.deepEqual(found('a[1]'), ['a[1]', 'a1', 'a[1]x']);
+  assert.deepEqual(found('what?'), ['what?', 'whats']);
+  assert.deepEqual(found('\\x00\\xff'), ['\0\xff']);
+  assert.deepEqual(found('*\\xff'), ['\0\xff']);
+  assert.deepEqual(found('c:\\new'), ['c:\\new', 'c:\new']);
+  assert.deepEqual(found('b\\\\x00'), ['b\\\0']);
+  assert.deepEqual(found('*1'), ['a1']);
+});
+
+test('a prompt keeps the latest replies, and the errors before them', () => {
+  const entries = Array.from({ length: 300 }, (_, i) => ({
+    number: i + 1,
+    reply: i === 4 ? { error: 'ERR' } : i,
+  }));
+  const kept = entries.reduce(withEntry, [] as typeof entries);
+  assert.deepEqual(kept, [entries[4], ...entries.slice(200)]);
+});
+
+test("a user's name may contain the words of its state", () => {
+  const users = readUsers(['user office off ~* +@all', 'user on off', 'user off on nopass']);
+  assert.deepEqual(
+    users.map(({ login, name }) => `${name} ${login}`),
+    ['office disabled', 'on disabled', 'off no password'],
+  );
 });
 
 test('pages of a value end where its elements do', () => {

@@ -1,5 +1,4 @@
 /** Reads search indexes, their indexing failures and pages of query results. */
-import { keySlot } from '../../../common/base/crc16.ts';
 import {
   bytesOf,
   errorOf,
@@ -12,7 +11,6 @@ import {
 } from '../../../common/replies/reply.ts';
 import { unknown } from '../../../common/replies/units.ts';
 import type { Words } from './edits.ts';
-import type { TopologyNode } from './topology.ts';
 
 export const resultsPerPage = 20;
 const returnedFieldsMax = 12;
@@ -136,16 +134,4 @@ function resultsOf(reply: Reply): Results {
         fields: pairsOf(hit.get('extra_attributes')).map(([a, b]) => [bytesOf(a), bytesOf(b)]),
       })),
   };
-}
-
-/** The address of the primary that holds a key, or undefined outside a cluster. */
-export function ownerOf(
-  key: string,
-  nodes: readonly Pick<TopologyNode, 'address' | 'role' | 'slots'>[],
-): string | undefined {
-  const bytes = Uint8Array.from(key, (byte) => byte.charCodeAt(0));
-  const slot = keySlot(bytes, 0, key.length);
-  return nodes.find(
-    ({ role, slots }) => role === 'primary' && slots.some(([a, b]) => a <= slot && slot <= b),
-  )?.address;
 }

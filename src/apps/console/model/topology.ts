@@ -180,9 +180,26 @@ export interface Failover {
   readonly replica: TopologyNode;
   /** The primary's name in Sentinel. */
   readonly group?: string;
+  /** Set if the primary is down. */
+  readonly outage?: Outage | undefined;
 }
 
-export function failoverPlan({ group = '', kind, primary, replica }: Failover): Plan {
+/** `quorum`: a majority of a cluster's primaries can still vote. */
+type Outage = 'quorum' | 'no quorum';
+
+export function outageOf({ missing, nodes }: Topology, primary: TopologyNode): Outage | undefined {
+  const isDown = ({ address, state }: TopologyNode): boolean =>
+    state === 'failed' ||
+    state === 'suspected' ||
+    missing.some(({ node, why }) => node === address && /^no reply/i.test(why));
+  if (!isDown(primary)) return undefined;
+  const owners = ownersOf(nodes);
+  return 2 * owners.filter(isDown).length < owners.length ? 'quorum' : 'no quorum';
+}
+
+export function failoverPlan(failover: Failover): Plan {
+  const { group = '', kind, outage, primary, replica } = failover;
+  if (outage !== undefined && kind !== 'sentinel') return promotionPlan(failover);
   const catchUp =
     `Writes to ${primary.address} pause until ${replica.address} has caught up` +
     (replica.lag === null || replica.lag === 0 ? '.' : ` (lag: ${bytes(replica.lag)}).`);
@@ -201,6 +218,28 @@ export function failoverPlan({ group = '', kind, primary, replica }: Failover): 
       : [`${primary.address} is ${stateText[primary.state]} and may not respond.`]),
   ];
   return { happens, warnings, steps: [failoverStep(kind, primary, replica, group)] };
+}
+
+/** A failover without the help of the primary. */
+function promotionPlan({ kind, outage, primary, replica }: Failover): Plan {
+  const isCluster = kind === 'cluster';
+  const hasVote = isCluster && outage === 'quorum';
+  const command = isCluster
+    ? ['CLUSTER', 'FAILOVER', hasVote ? 'FORCE' : 'TAKEOVER']
+    : ['REPLICAOF', 'NO', 'ONE'];
+  const then = isCluster
+    ? clientsThen.cluster
+    : `You must point clients, other replicas and ${primary.address} at the new primary.`;
+  const twoPrimaries = `If ${primary.address} is still running, there will be two primaries.`;
+  return {
+    happens: [`${replica.address} becomes the primary.`, then],
+    warnings: [
+      `${primary.address} is not responding. Writes that ${replica.address} has not received from it are lost.`,
+      ...(hasVote ? [] : [twoPrimaries]),
+      ...(replica.state === 'online' ? [] : [`${replica.address} is ${stateText[replica.state]}.`]),
+    ],
+    steps: [{ address: replica.address, command }],
+  };
 }
 
 const clientsThen: Readonly<Record<Failover['kind'], string>> = {

@@ -7,8 +7,9 @@
  *     page returns to the login form.
  */
 
-import { errorOf, type Reply } from '../../../common/replies/reply.ts';
+import { errorOf, isTruncated, lengthOf, type Reply } from '../../../common/replies/reply.ts';
 import type { HistoryPart } from '../model/history.ts';
+import { runRedirected } from '../model/redirections.ts';
 import type { Kind, Missing, Topology } from '../model/topology.ts';
 
 export class ApiError extends Error {
@@ -92,19 +93,23 @@ export interface CommandTarget {
   /** `host:port` of the node to run commands on. The default is the node that serves the page. */
   readonly node?: string | undefined;
   readonly database?: number | undefined;
+  /** Makes commands follow a cluster's redirections. */
+  readonly isRedirected?: boolean;
+  /** Longer strings in the replies are cut to this length. */
+  readonly stringBytes?: number | undefined;
 }
 
 export type Command = readonly (string | number)[];
 
 /** The server's limit on commands per request. */
 const commandsMax = 1000;
+/** This leaves room for SELECT, and is even, so that ASKING stays with its command. */
+export const requestCommandsMax = commandsMax - 2;
 
-type Send = (commands: string[][], node: string | undefined) => Promise<readonly Reply[]>;
+type Send = (commands: string[][], target: CommandTarget) => Promise<readonly Reply[]>;
 
-let send: Send = async (commands, node) => {
-  const body = { ...(node === undefined ? {} : { node }), commands };
-  return (await ask<{ replies: Reply[] }>('commands', body)).replies;
-};
+let send: Send = async (commands, { node, stringBytes }) =>
+  (await ask<{ replies: Reply[] }>('commands', { commands, node, stringBytes })).replies;
 
 /** Makes the views use a server that is not reached over HTTP, as in the playground. */
 export function sendCommandsWith(other: Send): void {
@@ -116,14 +121,17 @@ export async function run(
   commands: readonly Command[],
   target: CommandTarget = {},
 ): Promise<Reply[]> {
-  const { database = 0, node } = target;
+  if (target.isRedirected) {
+    const direct = { ...target, isRedirected: false };
+    return runRedirected(commands, (some, node = target.node) => run(some, { ...direct, node }));
+  }
+  const { database = 0 } = target;
   const select: readonly Command[] = database === 0 ? [] : [['SELECT', database]];
-  const room = commandsMax - select.length;
   const replies: Reply[] = [];
-  for (let at = 0; at < commands.length; at += room) {
-    const part = [...select, ...commands.slice(at, at + room)];
+  for (let at = 0; at < commands.length; at += requestCommandsMax) {
+    const part = [...select, ...commands.slice(at, at + requestCommandsMax)];
     const words = part.map((command) => command.map(String));
-    const answers = await send(words, node);
+    const answers = await send(words, target);
     const refusal = select.length === 0 ? undefined : errorOf(answers[0]);
     // If SELECT failed, the server did not run the other commands.
     if (refusal !== undefined) throw new ApiError(refusal);
@@ -149,6 +157,28 @@ export async function runAll(
   const error = replies.map(errorOf).find((text) => text !== undefined);
   if (error !== undefined) throw new ApiError(error);
   return replies;
+}
+
+/** Half of the server's limit on the replies to one request. */
+const pageBytes = 1024 * 1024;
+const stringBytesMin = 256;
+
+/**
+ * Reads a page of up to `wanted` items, or of fewer if their reply exceeds the server's limit. No
+ * item is left out, but only the start of a very long string is read.
+ */
+export async function runPage(
+  commandFor: (count: number) => Command,
+  wanted: number,
+  target: CommandTarget,
+): Promise<{ reply: Reply; count: number }> {
+  for (let count = wanted, stringBytes = pageBytes; stringBytes >= stringBytesMin; ) {
+    const reply = await runOne(commandFor(count), { ...target, stringBytes });
+    if (!isTruncated(reply)) return { reply, count };
+    if (count === 1) stringBytes /= 8;
+    count = Math.floor(count * Math.min(0.5, pageBytes / lengthOf(reply))) || 1;
+  }
+  throw new ApiError('The next item is too large for the console. Read it with redis-cli.');
 }
 
 export function readHistory(sinceMs: number, stepMs: number): Promise<HistoryPart> {

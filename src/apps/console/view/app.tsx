@@ -46,7 +46,7 @@ export interface AppProps {
 }
 
 export function App({ left, session }: AppProps): VNode {
-  const { query, view } = useRoute();
+  const { query, view, visit } = useRoute();
   const may = useMemo(() => {
     const commands = new Set(session.commands);
     return (command: string) => commands.has(command);
@@ -86,7 +86,7 @@ export function App({ left, session }: AppProps): VNode {
         <User session={session} left={left} />
       </header>
       <main id="main" tabIndex={-1} class={`view-${name}`}>
-        <chosen.show key={name} session={session} query={query} />
+        <chosen.show key={visit} session={session} query={query} />
       </main>
     </MayContext.Provider>
   );

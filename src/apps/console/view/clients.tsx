@@ -97,10 +97,10 @@ interface ClientProps {
 function ClientDialog({ close, ended, row }: ClientProps): VNode {
   const may = useMay();
   const id = Number(row.get('id'));
-  const [isWatching, setWatching] = useState(false);
+  const [watches, setWatches] = useState(0);
   const start = async (): Promise<void> => {
     await watch(id, watchSeconds);
-    setWatching(true);
+    setWatches((old) => old + 1);
   };
   const end = async (): Promise<void> => {
     await runOne(['CLIENT', 'KILL', 'ID', id]);
@@ -119,7 +119,7 @@ function ClientDialog({ close, ended, row }: ClientProps): VNode {
         </Fact>
         <Fact name="Output buffer">{bytes(Number(row.get('omem')))}</Fact>
       </dl>
-      {isWatching && <Watching key={id} />}
+      {watches > 0 && <Watching key={watches} />}
       <footer>
         {may('client|kill') && <Action kind="danger" label="Disconnect" run={end} />}
         {may('monitor') && (
@@ -139,11 +139,14 @@ function Watching(): VNode {
     let last = 0;
     let timer = 0;
     let isOver = false;
+    // The browser's clock may differ from the server's.
+    const endMs = performance.now() + 1000 * watchSeconds;
     const next = async (): Promise<void> => {
+      const isLast = performance.now() >= endMs;
       const watched = await readWatched(last);
       last = watched.commands.at(-1)?.number ?? last;
       setCommands((old) => [...old, ...watched.commands].slice(-rowsMax));
-      const goesOn = watched.until > Date.now();
+      const goesOn = !isLast || watched.commands.length > 0;
       setOn(goesOn);
       if (goesOn && !isOver) timer = window.setTimeout(poll, 500);
     };

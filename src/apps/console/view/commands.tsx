@@ -21,6 +21,7 @@ import {
   Failure,
   Loading,
   Tabs,
+  ThisNode,
   Words,
 } from './parts.tsx';
 import { Prompt } from './prompt.tsx';
@@ -43,6 +44,7 @@ export function Commands({ query, session }: ViewProps): VNode {
     <>
       <div class="bar">
         <Tabs label="Commands" tabs={tabs} chosen={tab} choose={choose} />
+        {tab !== 'prompt' && <ThisNode session={session} />}
       </div>
       {tab === 'prompt' && <Prompt session={session} />}
       {tab === 'slow' && <SlowLog session={session} />}
@@ -132,7 +134,10 @@ function SlowDialog({ close, command, session }: SlowProps): VNode {
         {isCut(words) ? (
           <span class="quiet">The slow log truncated this command.</span>
         ) : (
-          <CopyButton text={shellCommand(words, session.address)} label="Copy as command" />
+          <CopyButton
+            text={shellCommand(words, session.address, { isCluster: session.kind === 'cluster' })}
+            label="Copy as command"
+          />
         )}
         {may('client|list') && <a href={linkTo('commands', { tab: 'clients' })}>Clients</a>}
       </footer>

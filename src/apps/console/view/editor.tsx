@@ -16,6 +16,18 @@ export interface BytesFieldProps {
   readonly isFixed?: boolean;
 }
 
+const escapedOf = (bytes: string): Draft => ({
+  isEscaped: true,
+  text: quoteText(bytes).slice(1, -1),
+});
+
+/** A field of one line would drop line breaks. */
+function draftIn(bytes: string, isLong = false): Draft {
+  return isLong || !bytes.includes('\n') ? draftOf(bytes) : escapedOf(bytes);
+}
+
+const isLongField = (name: string): boolean => /value/i.test(name);
+
 export function BytesField({ change, draft, isFixed, isLong, name }: BytesFieldProps): VNode {
   const { isEscaped, text } = draft;
   const id = useId();
@@ -31,12 +43,25 @@ export function BytesField({ change, draft, isFixed, isLong, name }: BytesFieldP
   const swap = (): void => {
     const bytes = bytesOfDraft(draft);
     if (bytes === undefined) return;
-    change(isEscaped ? draftOf(bytes) : { isEscaped: true, text: quoteText(bytes).slice(1, -1) });
+    change(isEscaped ? draftIn(bytes, isLong) : escapedOf(bytes));
+  };
+  const pasted = (event: ClipboardEvent & { currentTarget: HTMLInputElement }): void => {
+    const added = event.clipboardData?.getData('text') ?? '';
+    if (!/[\r\n]/.test(added)) return;
+    const { selectionEnd, selectionStart } = event.currentTarget;
+    const whole = text.slice(0, selectionStart ?? 0) + added + text.slice(selectionEnd ?? 0);
+    const bytes = bytesOfDraft({ isEscaped, text: whole });
+    event.preventDefault();
+    if (bytes !== undefined) change(escapedOf(bytes));
   };
   return (
     <div class="field">
       <label for={id}>{name}</label>
-      {isLong ? <textarea id={id} rows={12} {...common} /> : <input id={id} {...common} />}
+      {isLong ? (
+        <textarea id={id} rows={12} {...common} />
+      ) : (
+        <input id={id} {...common} onPaste={pasted} />
+      )}
       {!isFixed && (
         <label class="check">
           <input type="checkbox" checked={isEscaped} onChange={swap} /> Use escape sequences (\n,
@@ -61,7 +86,9 @@ export interface EditorProps {
 }
 
 export function Editor({ close, fields, label, more, remove, save, title }: EditorProps): VNode {
-  const [drafts, setDrafts] = useState(() => fields.map(([, bytes]) => draftOf(bytes)));
+  const [drafts, setDrafts] = useState(() =>
+    fields.map(([name, bytes]) => draftIn(bytes, isLongField(name))),
+  );
   const values = drafts.map(bytesOfDraft);
   const isWrong = values.includes(undefined);
   const change = (at: number) => (draft: Draft) =>
@@ -79,7 +106,7 @@ export function Editor({ close, fields, label, more, remove, save, title }: Edit
           name={nameOf(at)}
           draft={draft}
           change={change(at)}
-          isLong={/value/i.test(nameOf(at))}
+          isLong={isLongField(nameOf(at))}
         />
       ))}
       <footer>

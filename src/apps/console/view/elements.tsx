@@ -4,19 +4,21 @@
  */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { count } from '../../../common/replies/units.ts';
+import { draftOf } from '../../../common/replies/text.ts';
+import { bytes, count } from '../../../common/replies/units.ts';
 import type { Container, Element, Page } from '../model/containers.ts';
-import type { Change } from '../model/edits.ts';
-import { run, runOne } from './api.ts';
-import { makeChange } from './changes.ts';
-import { Editor } from './editor.tsx';
+import { run, runPage } from './api.ts';
+import { type Editing, useEditing } from './changes.ts';
+import { BytesField, Editor } from './editor.tsx';
 import { textOf } from './hooks.ts';
 import type { OpenKey } from './key.tsx';
 import { useMay } from './may.ts';
-import { Action, Bytes, Dialog, Empty, Failure } from './parts.tsx';
+import { Action, Bytes, Dialog, Failure } from './parts.tsx';
 import { type Column, Table } from './table.tsx';
 
 const pageElements = 200;
+/** A longer part is shown in a text field, which copes with any length. */
+const inlineBytesMax = 400;
 
 export interface ElementsProps {
   readonly keyed: OpenKey;
@@ -30,9 +32,10 @@ export function ElementsOf({ container, keyed }: ElementsProps): VNode {
   const [open, setOpen] = useState<Open>();
   const may = useMay();
   const mayWrite = may(container.writeCommand);
-  const make = async (change: Change): Promise<void> => {
-    await makeChange(keyed, change, may);
-    keyed.changed();
+  const { finish, make } = useEditing(keyed);
+  const close = (): void => {
+    setOpen(undefined);
+    finish();
   };
   return (
     <>
@@ -49,7 +52,7 @@ export function ElementsOf({ container, keyed }: ElementsProps): VNode {
         rows={elements}
         idOf={(element) => element.id}
         columns={columnsOf(container, keyed.type)}
-        open={mayWrite ? (element: Element) => setOpen({ is: 'old', element }) : undefined}
+        open={(element) => setOpen({ is: 'old', element })}
         seen={(rows) => {
           if (rows.at(-1) === elements.at(-1)) more();
         }}
@@ -59,12 +62,7 @@ export function ElementsOf({ container, keyed }: ElementsProps): VNode {
         {!isDone && elements.length > 0 && ' Scroll to load more.'}
       </p>
       {open?.is === 'new' && (
-        <NewElement
-          container={container}
-          make={make}
-          keyed={keyed}
-          close={() => setOpen(undefined)}
-        />
+        <NewElement container={container} make={make} keyed={keyed} close={close} />
       )}
       {open?.is === 'old' && (
         <OldElement
@@ -72,7 +70,7 @@ export function ElementsOf({ container, keyed }: ElementsProps): VNode {
           element={open.element}
           keyed={keyed}
           make={make}
-          close={() => setOpen(undefined)}
+          close={close}
         />
       )}
     </>
@@ -91,6 +89,8 @@ function useElements(container: Container, keyed: OpenKey): Pages {
   const [elements, setElements] = useState<readonly Element[]>([]);
   const [error, setError] = useState('');
   const next = useRef<string | undefined>(container.start);
+  const { pageSize = pageElements } = container;
+  const wanted = useRef(pageSize);
   const turn = useRef(0);
   const isBusy = useRef(false);
   const more = (): void => {
@@ -99,10 +99,11 @@ function useElements(container: Container, keyed: OpenKey): Pages {
     const mine = turn.current;
     isBusy.current = true;
     setError('');
-    readPage(container, keyed, at)
+    readPage(container, keyed, { at, wanted: wanted.current })
       .then((page) => {
         if (mine !== turn.current) return;
         next.current = page.next;
+        wanted.current = Math.min(2 * page.count, pageSize);
         isBusy.current = false;
         // A scan may return an element more than once.
         setElements((old) => {
@@ -129,23 +130,29 @@ function useElements(container: Container, keyed: OpenKey): Pages {
     return () => {
       turn.current++;
     };
-  }, [name, target.node, target.database, revision]);
+  }, [name, target.database, revision]);
   return { elements, error, isDone: next.current === undefined, more };
 }
 
 async function readPage(
   container: Container,
   { name, target }: OpenKey,
-  at: string,
-): Promise<Page> {
-  const { details, pageSize = pageElements } = container;
-  const reply = await runOne(container.readPage(name, at, pageSize), target);
-  const page = container.page(reply, at, pageSize);
+  { at, wanted }: { at: string; wanted: number },
+): Promise<Page & { count: number }> {
+  const { details } = container;
+  const { count, reply } = await runPage(
+    (most) => container.readPage(name, at, most),
+    wanted,
+    target,
+  );
+  const page = { ...container.page(reply, at, count), count };
   if (details === undefined || page.elements.length === 0) return page;
-  const replies = await run(details.read(name, page.elements), target);
-  const elements = page.elements.map(({ id, parts }, index) => ({
-    id,
-    parts: [...parts, ...details.parts(replies, index)],
+  // The names may not fit into a request. The details are then shown as unknown.
+  const commands = details.read(name, page.elements);
+  const replies = await run(commands, target).catch(() => commands.map(() => ({ error: '' })));
+  const elements = page.elements.map((element, index) => ({
+    ...element,
+    parts: [...element.parts, ...details.parts(replies, index)],
   }));
   return { ...page, elements };
 }
@@ -178,13 +185,13 @@ function columnsOf({ columns }: Container, type: string): Column<Element>[] {
 interface NewProps {
   readonly container: Container;
   readonly keyed: OpenKey;
-  readonly make: (change: Change) => Promise<void>;
+  readonly make: Editing['make'];
   readonly close: () => void;
 }
 
 function NewElement({ close, container, keyed, make }: NewProps): VNode {
   const isStream = keyed.type === 'stream';
-  const save = (values: readonly string[]): Promise<void> =>
+  const save = (values: readonly string[]): Promise<unknown> =>
     make(container.add(keyed.name, values));
   return (
     <Editor
@@ -207,21 +214,23 @@ function OldElement({
 }: NewProps & { element: Element }): VNode {
   const [isLeaving, setLeaving] = useState(false);
   const { edit } = container;
-  const remove = (): Promise<void> => make(container.remove(keyed.name, element)).then(close);
-  if (isLeaving || edit === undefined) {
+  const mayWrite = useMay()(container.writeCommand);
+  if (isLeaving || edit === undefined || !mayWrite || element.lengths !== undefined) {
+    const { lengths, parts } = element;
+    const isNameCut = lengths !== undefined && lengths[0] > parts[0].length;
+    const mayRemove = mayWrite && !isNameCut;
+    const remove = (): Promise<void> => make(container.remove(keyed.name, element)).then(close);
+    const { noun } = container;
     return (
-      <Dialog title={`Remove this ${container.noun}?`} close={close}>
-        {element.parts.length === 0 && <Empty>This entry is empty.</Empty>}
-        {element.parts.slice(0, keyed.type === 'stream' ? undefined : 2).map((part, i) => (
-          <p key={i}>
-            <Bytes of={part} max={4000} />
-          </p>
+      <Dialog title={mayRemove ? `Remove this ${noun}?` : `View ${noun}`} close={close}>
+        {parts.slice(0, keyed.type === 'stream' ? undefined : 2).map((part, i) => (
+          <Part key={i} part={part} length={lengths?.[i] ?? part.length} />
         ))}
         <footer>
           <button type="button" onClick={close}>
-            Cancel
+            {mayRemove ? 'Cancel' : 'Close'}
           </button>
-          <Action kind="danger" label="Remove" run={remove} />
+          {mayRemove && <Action kind="danger" label="Remove" run={remove} />}
         </footer>
       </Dialog>
     );
@@ -230,7 +239,7 @@ function OldElement({
     name,
     element.parts[container.columns.indexOf(name)],
   ]);
-  const save = (values: readonly string[]): Promise<void> =>
+  const save = (values: readonly string[]): Promise<unknown> =>
     make(edit(keyed.name, element, values));
   return (
     <Editor
@@ -242,4 +251,17 @@ function OldElement({
       remove={() => setLeaving(true)}
     />
   );
+}
+
+function Part({ length, part }: { length: number; part: string }): VNode {
+  if (length <= inlineBytesMax) {
+    return (
+      <p>
+        <Bytes of={part} max={inlineBytesMax} />
+      </p>
+    );
+  }
+  const name =
+    length > part.length ? `The first ${bytes(part.length)} of ${bytes(length)}` : bytes(length);
+  return <BytesField name={name} draft={draftOf(part)} change={() => {}} isLong isFixed />;
 }

@@ -1,5 +1,5 @@
 /** Hooks that the views share: routing, and loading data with periodic refresh. */
-import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 export interface Route {
   readonly view: string;
@@ -29,13 +29,12 @@ export function noteInLink(view: string, query: Readonly<Record<string, string |
   history.replaceState(null, '', linkTo(view, query));
 }
 
-export function useRoute(): Route {
-  const [route, setRoute] = useState(readRoute);
-  useEffect(() => {
-    const changed = (): void => setRoute(readRoute());
+/** `visit` counts the navigations. A view reads its settings once, so use it as the view's key. */
+export function useRoute(): Route & { readonly visit: number } {
+  const [route, setRoute] = useState(() => ({ ...readRoute(), visit: 0 }));
+  useLayoutEffect(() => {
+    const changed = (): void => setRoute(({ visit }) => ({ ...readRoute(), visit: visit + 1 }));
     addEventListener('hashchange', changed);
-    // Effects run after painting, so the URL may have changed before the listener was added.
-    changed();
     return () => removeEventListener('hashchange', changed);
   }, []);
   return route;
@@ -110,4 +109,13 @@ export function useLoaded<Value>(
 
 export function textOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+/** Calls `update` whenever `input` changes, but not at first. */
+export function useUpdate(update: () => void, input: unknown): void {
+  const known = useRef(input);
+  useEffect(() => {
+    if (known.current !== input) update();
+    known.current = input;
+  }, [input]);
 }

@@ -15,7 +15,7 @@ import {
 } from '../model/json-tree.ts';
 import { indentedJson } from '../model/string-forms.ts';
 import { runAll } from './api.ts';
-import { makeChange } from './changes.ts';
+import { useEditing } from './changes.ts';
 import { Editor } from './editor.tsx';
 import { useLoaded } from './hooks.ts';
 import type { OpenKey } from './key.tsx';
@@ -36,20 +36,23 @@ interface JsonDialogProps {
 const valueField = 'Value (JSON)';
 
 export function JsonDialog(props: JsonDialogProps): VNode {
-  const { close, edit, keyed } = props;
-  const may = useMay();
+  const { edit, keyed } = props;
+  const editing = useEditing(keyed);
+  const close = (): void => {
+    props.close();
+    editing.finish();
+  };
   const { node } = edit;
   const isMember = edit.is === 'add' && node.kind === 'object';
   const make = async (change: Change): Promise<void> => {
-    if (!isWritten(await makeChange(keyed, change, may))) {
+    if (!isWritten(await editing.make(change))) {
       const exists = isMember ? 'A member with this name exists, the' : 'The';
       throw new Error(
         `Nothing was written. ${exists} document has changed, or the value is nested too deeply.`,
       );
     }
-    keyed.changed();
   };
-  if (edit.is !== 'add') return <ExistingValue {...props} make={make} />;
+  if (edit.is !== 'add') return <ExistingValue {...props} close={close} make={make} />;
   return (
     <Editor
       title={`Add to ${shownText(pathOf(node.steps), 60)}`}

@@ -6,23 +6,25 @@ import { promptCommand, shellCommand, shownText } from '../../../common/replies/
 import { bytes, count, counted, span, unknown } from '../../../common/replies/units.ts';
 import { containers } from '../model/containers.ts';
 import { infoFacts, jsonType, moduleTypes, seriesType, typeLabel } from '../model/key-types.ts';
-import { type CommandTarget, run, runOne } from './api.ts';
+import { type CommandTarget, run, runOne, type Session } from './api.ts';
+import { type Editing, useEditing } from './changes.ts';
 import { Editor } from './editor.tsx';
 import { ElementsOf } from './elements.tsx';
 import { useLoaded } from './hooks.ts';
 import { JsonTree } from './json-tree.tsx';
 import { useMay } from './may.ts';
 import { Action, Bytes, CopyButton, Dialog, Empty, Fact, Failure, Loading } from './parts.tsx';
-import { type FoundKey, sizeSamples } from './scan.ts';
+import { sizeSamples } from './scan.ts';
 import { Series } from './series.tsx';
 import { StreamGroups } from './stream-groups.tsx';
 import { StringValue } from './string-value.tsx';
 
 export interface KeyPanelProps {
-  readonly found: FoundKey;
+  readonly name: string;
   readonly database: number;
-  /** `host:port` of the node that holds the key. */
-  readonly address: string;
+  readonly session: Session;
+  /** Called when the key may have changed. */
+  readonly changed: () => void;
   readonly close: () => void;
   readonly renamed: (name: string) => void;
 }
@@ -52,10 +54,10 @@ const readers: Readonly<Record<string, (name: string) => string[]>> = {
   [seriesType]: (name) => ['TS.RANGE', name, '-', '+'],
 };
 
-export function KeyPanel({ address, close, database, found, renamed }: KeyPanelProps): VNode {
-  const { name, node } = found;
-  const target = { node, database };
-  const { again, error, value } = useLoaded(() => readKey(name, target), [name, node, database]);
+export function KeyPanel(props: KeyPanelProps): VNode {
+  const { changed, close, database, name, renamed, session } = props;
+  const target = { database, isRedirected: true };
+  const { again, error, value } = useLoaded(() => readKey(name, target), [name, database]);
   const header = (
     <header class="bar">
       <button type="button" class="plain back" onClick={close} aria-label="Close key">
@@ -84,7 +86,10 @@ export function KeyPanel({ address, close, database, found, renamed }: KeyPanelP
     type: value.type,
     size: value.size,
     revision: value,
-    changed: again,
+    changed() {
+      again();
+      changed();
+    },
   };
   const reader = readers[value.type]?.(name);
   return (
@@ -104,7 +109,15 @@ export function KeyPanel({ address, close, database, found, renamed }: KeyPanelP
         {value.type === 'vectorset' && <VectorFacts keyed={key} />}
       </dl>
       <KeyActions keyed={key} expiresMs={value.expiresMs} close={close} renamed={renamed}>
-        {reader && <CopyButton text={shellCommand(reader, address)} label="Copy as command" />}
+        {reader && (
+          <CopyButton
+            text={shellCommand(reader, session.address, {
+              database,
+              isCluster: session.kind === 'cluster',
+            })}
+            label="Copy as command"
+          />
+        )}
       </KeyActions>
       {value.type === 'stream' && <StreamGroups keyed={key} />}
       <ValueOf keyed={key} />
@@ -199,10 +212,18 @@ interface KeyActionsProps {
 function KeyActions({ children, close, expiresMs, keyed, renamed }: KeyActionsProps): VNode {
   const [asks, setAsks] = useState<'expire' | 'rename' | 'delete'>();
   const may = useMay();
-  const { changed, name, target } = keyed;
-  const shut = (): void => setAsks(undefined);
+  const { changed, name } = keyed;
+  const { finish, make } = useEditing(keyed);
+  const shut = (): void => {
+    setAsks(undefined);
+    finish();
+  };
+  const remove = (): Promise<void> =>
+    make({ commands: [['UNLINK', name]] })
+      .then(shut)
+      .then(close);
   const rename = async ([to]: readonly string[]): Promise<void> => {
-    const reply = await runOne(['RENAMENX', name, to], target);
+    const reply = await make({ commands: [['RENAMENX', name, to]], newKey: to });
     if (numberOf(reply) === 0) throw new Error('A key with this name already exists.');
     renamed(to);
   };
@@ -227,7 +248,7 @@ function KeyActions({ children, close, expiresMs, keyed, renamed }: KeyActionsPr
       <button type="button" class="plain" onClick={changed}>
         Refresh
       </button>
-      {asks === 'expire' && <Expiry keyed={keyed} expiresMs={expiresMs} close={shut} />}
+      {asks === 'expire' && <Expiry name={name} make={make} expiresMs={expiresMs} close={shut} />}
       {asks === 'rename' && (
         <Editor
           title="Rename key"
@@ -252,11 +273,7 @@ function KeyActions({ children, close, expiresMs, keyed, renamed }: KeyActionsPr
             <button type="button" onClick={shut}>
               Cancel
             </button>
-            <Action
-              kind="danger"
-              label="Delete"
-              run={() => runOne(['UNLINK', name], target).then(close)}
-            />
+            <Action kind="danger" label="Delete" run={remove} />
           </footer>
         </Dialog>
       )}
@@ -265,21 +282,21 @@ function KeyActions({ children, close, expiresMs, keyed, renamed }: KeyActionsPr
 }
 
 interface ExpiryProps {
-  readonly keyed: OpenKey;
+  readonly name: string;
+  readonly make: Editing['make'];
   readonly expiresMs: number;
   readonly close: () => void;
 }
 
-function Expiry({ close, expiresMs, keyed }: ExpiryProps): VNode {
-  const { changed, name, target } = keyed;
+function Expiry({ close, expiresMs, make, name }: ExpiryProps): VNode {
   const [seconds, setSeconds] = useState(
     expiresMs >= 0 ? String(Math.ceil(expiresMs / 1000)) : '3600',
   );
   const isNumber = /^[1-9]\d{0,14}$/.test(seconds);
-  const done = (): void => {
-    changed();
-    close();
-  };
+  const apply =
+    (...command: string[]) =>
+    (): Promise<void> =>
+      make({ commands: [command] }).then(close);
   return (
     <Dialog title={`TTL of ${shownText(name, 40)}`} close={close}>
       <label>
@@ -296,15 +313,8 @@ function Expiry({ close, expiresMs, keyed }: ExpiryProps): VNode {
           : 'Enter a positive integer.'}
       </p>
       <footer>
-        {expiresMs >= 0 && (
-          <Action label="Remove TTL" run={() => runOne(['PERSIST', name], target).then(done)} />
-        )}
-        <Action
-          kind="main"
-          label="Set"
-          isOff={!isNumber}
-          run={() => runOne(['EXPIRE', name, seconds], target).then(done)}
-        />
+        {expiresMs >= 0 && <Action label="Remove TTL" run={apply('PERSIST', name)} />}
+        <Action kind="main" label="Set" isOff={!isNumber} run={apply('EXPIRE', name, seconds)} />
       </footer>
     </Dialog>
   );

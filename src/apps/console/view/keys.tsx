@@ -1,28 +1,33 @@
 /** The Keys view: keys grouped by prefix, and the value of the selected key. */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { byteText } from '../../../common/base/byte-text.ts';
-import { prefixPattern, shownText } from '../../../common/replies/text.ts';
+import { shownText } from '../../../common/replies/text.ts';
 import { bytes, count, counted, micros } from '../../../common/replies/units.ts';
 import { containers } from '../model/containers.ts';
 import type { Group } from '../model/groups.ts';
+import { type Filter, filterOf, keyFilter } from '../model/key-filter.ts';
 import { moduleTypes, typeLabel } from '../model/key-types.ts';
-import { readTopology } from './api.ts';
+import type { MeasuredKey } from '../model/memory/measure.ts';
+import { readTopology, type Session } from './api.ts';
 import type { ViewProps } from './app.tsx';
-import { noteInLink, readRoute, useLoaded } from './hooks.ts';
+import { noteInLink, readRoute, useLoaded, useUpdate } from './hooks.ts';
 import { KeyPanel } from './key.tsx';
+import { type KeyChanges, useChanges, useDetails } from './key-details.ts';
 import { BusyKeys, LargeKeys } from './large-keys.tsx';
+import { useMay } from './may.ts';
 import { Memory } from './memory/memory.tsx';
 import { useAnalysis } from './memory/work.ts';
-import { Bytes, Empty, Failure, Incomplete, Loading, Prefixes, Tabs } from './parts.tsx';
 import {
-  type FoundKey,
-  type KeyDetails,
-  readDatabases,
-  readDetails,
-  type Scan,
-  useScan,
-} from './scan.ts';
+  Bytes,
+  Empty,
+  Failure,
+  Incomplete,
+  Loading,
+  Prefixes,
+  RefreshButton,
+  Tabs,
+} from './parts.tsx';
+import { type FoundKey, readDatabases, type Scan, useScan } from './scan.ts';
 import { type Column, Table } from './table.tsx';
 
 const types = ['string', ...Object.keys(containers), ...moduleTypes.keys()];
@@ -53,16 +58,14 @@ export function Keys({
 }: KeysProps): VNode {
   const [tab, setTab] = useState(query.get('tab') ?? 'all');
   const [database, setDatabase] = useState(Number(query.get('db') ?? 0));
-  const [open, setOpen] = useState<FoundKey | undefined>(keyOf(query));
-  // Following a link to another key changes the URL without remounting this view.
-  const linked = useRef(query);
-  useEffect(() => {
-    const key = keyOf(query);
-    if (key !== undefined && query !== linked.current) setOpen(key);
-  }, [query]);
+  const [open, setOpen] = useState(query.get('key') ?? undefined);
+  const [refreshes, setRefreshes] = useState(0);
   const isCluster = session.kind === 'cluster';
+  const may = useMay();
   const nodes = useNodes(isCluster);
-  const analysis = useAnalysis({ nodes: nodes.value ?? [], hasTraffic });
+  const analysis = useAnalysis({ nodes: nodes.value ?? [], hasTraffic, mayScript: may('eval_ro') });
+  const { changes, reread } = useChanges(database, tab !== 'all' || !!analysis.analysis);
+  useEffect(() => changes && analysis.update(changes), [changes]);
   if (nodes.value === undefined) {
     return nodes.error ? (
       <Failure text={nodes.error} again={nodes.again} />
@@ -70,61 +73,73 @@ export function Keys({
       <Loading what="keys" />
     );
   }
-  const target = { database, nodes: nodes.value, hasTraffic };
-  const show = (key: FoundKey | undefined, db = database): void => {
-    setOpen(key);
+  const list = { target: { database, nodes: nodes.value, hasTraffic }, changes, open };
+  const show = (name: string | undefined, db = database): void => {
+    setOpen(name);
     setDatabase(db);
-    changeLink({ db: db || '', key: key?.name ?? '', node: key?.node ?? '' });
+    changeLink({ db: db || '', key: name ?? '' });
   };
   const choose = (next: string): void => {
     setTab(next);
     changeLink({ tab: next });
   };
+  const refresh = (): void => setRefreshes(refreshes + 1);
   const tabs = { all: 'All', memory: 'Memory', large: 'Largest' };
   return (
-    <div class={`split tab-${tab}${open ? ' has-open' : ''}`}>
+    <div class={`split tab-${tab}${open === undefined ? '' : ' has-open'}`}>
       <section class="side" aria-label="Keys">
         <div class="bar">
           <Tabs
             label="Key list"
-            tabs={hasTraffic ? { ...tabs, busy: 'Hot keys' } : tabs}
+            tabs={hasTraffic && may('hotkeys|start') ? { ...tabs, busy: 'Hot keys' } : tabs}
             {...{ choose, chosen: tab }}
           />
-          {!isCluster && tab !== 'memory' && <Databases chosen={database} choose={setDatabase} />}
+          {!isCluster && tab !== 'memory' && (
+            <Databases
+              chosen={database}
+              choose={(db) => show(undefined, db)}
+              inputs={[changes, refreshes]}
+            />
+          )}
         </div>
-        {tab === 'all' && <KeyList target={target} query={query} open={open} show={show} />}
+        {tab === 'all' && <KeyList {...list} {...{ refresh, refreshes, show }} />}
         {tab === 'memory' && (
           <Memory
             state={analysis}
             note={memoryNote}
-            openId={open && `${database} ${open.name}`}
-            show={(key) => show(key, key.database)}
+            openId={open === undefined ? undefined : `${database} ${open}`}
+            show={(key) => show(key.name, key.database)}
           />
         )}
-        {tab === 'large' && <LargeKeys target={target} open={open} show={show} />}
-        {tab === 'busy' && <BusyKeys target={target} open={open} show={show} />}
+        {tab === 'large' && <LargeKeys key={refreshes} {...list} {...{ refresh, show }} />}
+        {tab === 'busy' && <BusyKeys {...list} show={show} />}
       </section>
-      <Detail {...{ database, open, show }} address={session.address} />
+      <Detail {...{ database, open, reread, session, show }} />
     </div>
   );
 }
 
 type DetailProps = Pick<ListProps, 'open' | 'show'> & {
   readonly database: number;
-  readonly address: string;
+  readonly session: Session;
+  readonly reread: (...names: string[]) => void;
 };
 
-function Detail({ address, database, open, show }: DetailProps): VNode {
+function Detail({ database, open, reread, session, show }: DetailProps): VNode {
   return (
     <section class="detail" aria-label="Key">
-      {open ? (
+      {open !== undefined ? (
         <KeyPanel
-          key={`${database} ${open.name}`}
-          found={open}
+          key={`${database} ${open}`}
+          name={open}
           database={database}
-          address={open.node ?? address}
+          session={session}
+          changed={() => reread(open)}
           close={() => show(undefined)}
-          renamed={(name) => show({ ...open, name })}
+          renamed={(name) => {
+            reread(open, name);
+            show(name);
+          }}
         />
       ) : (
         <Empty>Select a key to see its value.</Empty>
@@ -135,11 +150,6 @@ function Detail({ address, database, open, show }: DetailProps): VNode {
 
 function changeLink(changes: Readonly<Record<string, string | number>>): void {
   noteInLink('keys', { ...Object.fromEntries(readRoute().query), ...changes });
-}
-
-function keyOf(query: URLSearchParams): FoundKey | undefined {
-  const name = query.get('key');
-  return name === null ? undefined : { name, node: query.get('node') ?? undefined };
 }
 
 /** Returns the nodes to scan. In a cluster, these are the primaries. */
@@ -166,10 +176,12 @@ function useNodes(isCluster: boolean): ReturnType<typeof useLoaded<(string | und
 interface DatabasesProps {
   readonly chosen: number;
   readonly choose: (database: number) => void;
+  /** The numbers of keys are read again when these change. */
+  readonly inputs?: readonly unknown[];
 }
 
-export function Databases({ choose, chosen }: DatabasesProps): VNode {
-  const { value } = useLoaded(() => readDatabases(), []);
+export function Databases({ choose, chosen, inputs = [] }: DatabasesProps): VNode {
+  const { value } = useLoaded(() => readDatabases(), inputs);
   const empty = value === undefined ? Number.NaN : 0;
   const known = new Map([[0, empty], [chosen, empty], ...(value ?? [])]);
   return (
@@ -188,22 +200,34 @@ export function Databases({ choose, chosen }: DatabasesProps): VNode {
 
 interface ListProps {
   readonly target: KeyScope;
-  readonly query: URLSearchParams;
-  readonly open: FoundKey | undefined;
-  readonly show: (key: FoundKey | undefined) => void;
+  readonly changes: KeyChanges | undefined;
+  readonly open: string | undefined;
+  readonly show: (name: string | undefined) => void;
+  readonly refreshes: number;
+  readonly refresh: () => void;
 }
 
-function KeyList({ open, target, query, show }: ListProps): VNode {
+function KeyList({ changes, open, refresh, refreshes, show, target }: ListProps): VNode {
+  // The URL has the latest filter, also after a visit to another tab.
+  const [{ query }] = useState(readRoute);
   const { choose, filter, text, typed } = useFilter(query);
   const [type, setType] = useState(query.get('type') ?? '');
   useEffect(() => {
     changeLink({ db: target.database || '', prefix: '', pattern: '', ...filter, type });
   }, [filter, type, target.database]);
-  const { pattern = '', prefix = '' } = filter;
-  const search = { pattern: pattern || prefixPattern(prefix), prefix, type, ...target };
-  const { more, scan, stop } = useScan(search);
+  const { prefix = '' } = filter;
+  const { more, repeat, scan, stop } = useScan({
+    filter: keyFilter(filter),
+    prefix,
+    type,
+    ...target,
+  });
   const { rows } = scan;
-  const { details, seen } = useDetails(target.database);
+  const { details, seen } = useDetails(target.database, changes, refreshes);
+  useUpdate(repeat, refreshes);
+  useUpdate(() => {
+    if (changes?.keys.some(({ type }) => type === 'none')) repeat();
+  }, changes);
   const isComplete = scan.is === 'done' && scan.skipped.length === 0 && scan.earlier === 0;
   return (
     <>
@@ -219,6 +243,7 @@ function KeyList({ open, target, query, show }: ListProps): VNode {
           onInput={(event) => typed(event.currentTarget.value)}
         />
         <TypeFilter type={type} setType={setType} />
+        <RefreshButton refresh={refresh} />
       </div>
       <Prefixes prefix={prefix} choose={choose} />
       {scan.error && <Failure text={scan.error} again={more} />}
@@ -230,9 +255,9 @@ function KeyList({ open, target, query, show }: ListProps): VNode {
           label="Keys"
           rows={rows}
           idOf={(row) => ('prefix' in row ? `group ${row.prefix}` : `key ${row.name}`)}
-          open={(row) => ('prefix' in row ? choose(row.prefix) : show(row))}
-          openId={open && `key ${open.name}`}
-          seen={seen}
+          open={(row) => ('prefix' in row ? choose(row.prefix) : show(row.name))}
+          openId={open === undefined ? undefined : `key ${open}`}
+          seen={(shown) => seen(shown.filter((row): row is FoundKey => !('prefix' in row)))}
           columns={keyColumns(prefix, details, isComplete)}
         />
       )}
@@ -280,12 +305,6 @@ function TypeFilter({ setType, type }: { type: string; setType: (type: string) =
   );
 }
 
-/** Either a prefix or a pattern, as a byte string. */
-interface Filter {
-  readonly prefix?: string;
-  readonly pattern?: string;
-}
-
 /**
  * Holds the state of the key filter. Typed input is debounced. The filter is stored separately from
  * the text of the input field, because a prefix chosen from the list may contain bytes that cannot
@@ -301,18 +320,18 @@ function useFilter(query: URLSearchParams): {
     const pattern = query.get('pattern');
     return pattern ? { pattern } : { prefix: query.get('prefix') ?? '' };
   });
-  const [text, setText] = useState(() => shownText(filter.pattern ?? filter.prefix ?? ''));
+  const [text, setText] = useState(() =>
+    shownText(filter.pattern ?? filter.prefix ?? '', Infinity),
+  );
   const timer = useRef(0);
   const typed = (now: string): void => {
     setText(now);
     clearTimeout(timer.current);
-    const words = byteText(now);
-    const next = /[*?[]/.test(words) ? { pattern: words } : { prefix: words };
-    timer.current = window.setTimeout(() => setFilter(next), typingMs);
+    timer.current = window.setTimeout(() => setFilter(filterOf(now)), typingMs);
   };
   const choose = (prefix: string): void => {
     clearTimeout(timer.current);
-    setText(shownText(prefix));
+    setText(shownText(prefix, Infinity));
     setFilter({ prefix });
   };
   return { text, filter, typed, choose };
@@ -322,10 +341,10 @@ type KeyRow = Group | FoundKey;
 
 function keyColumns(
   prefix: string,
-  details: ReadonlyMap<string, KeyDetails>,
+  details: ReadonlyMap<string, MeasuredKey>,
   isAll: boolean,
 ): Column<KeyRow>[] {
-  const detail = (row: KeyRow): KeyDetails | undefined =>
+  const detail = (row: KeyRow): MeasuredKey | undefined =>
     'prefix' in row ? undefined : details.get(row.name);
   const start = prefix.slice(0, prefix.lastIndexOf(':') + 1);
   return [
@@ -357,41 +376,11 @@ function keyColumns(
   ];
 }
 
-export function sizeOf(details: KeyDetails | undefined): string {
+function sizeOf(details: MeasuredKey | undefined): string {
   return details === undefined ? '' : bytes(details.bytes);
 }
 
-export function expiryOf(details: KeyDetails | undefined): string {
-  if (details === undefined || details.expiresMs === -1) return '';
-  return details.expiresMs < 0 ? 'deleted' : micros(details.expiresMs * 1000);
-}
-
-/** Loads the type, TTL and memory usage of keys shortly after they scroll into view. */
-function useDetails(database: number): {
-  details: ReadonlyMap<string, KeyDetails>;
-  seen: (rows: readonly KeyRow[]) => void;
-} {
-  const [details, setDetails] = useState<ReadonlyMap<string, KeyDetails>>(new Map());
-  const timer = useRef(0);
-  const known = useRef(new Map<string, KeyDetails>());
-  useEffect(() => {
-    known.current = new Map();
-    setDetails(new Map());
-  }, [database]);
-  const seen = (rows: readonly KeyRow[]): void => {
-    clearTimeout(timer.current);
-    const keys = rows.filter((row): row is FoundKey => !('prefix' in row));
-    const missing = keys.filter(({ name }) => !known.current.has(name));
-    if (missing.length === 0) return;
-    timer.current = window.setTimeout(() => {
-      readDetails(missing, database).then(
-        (more) => {
-          for (const [name, row] of more) known.current.set(name, row);
-          setDetails(new Map(known.current));
-        },
-        () => {},
-      );
-    }, 80);
-  };
-  return { details, seen };
+function expiryOf(details: MeasuredKey | undefined): string {
+  if (details === undefined || details.ttlMs === -1) return '';
+  return details.ttlMs < 0 ? 'deleted' : micros(details.ttlMs * 1000);
 }

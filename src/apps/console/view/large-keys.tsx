@@ -14,14 +14,15 @@ import {
 } from '../../../common/replies/reply.ts';
 import { bytes, count, counted, micros } from '../../../common/replies/units.ts';
 import { typeLabel } from '../model/key-types.ts';
-import { measureKeys } from '../model/memory/measure.ts';
+import { type MeasuredKey, measureKeys } from '../model/memory/measure.ts';
 import type { Missing } from '../model/topology.ts';
 import { run, runOne } from './api.ts';
-import { textOf, useLoaded } from './hooks.ts';
+import { textOf, useLoaded, useUpdate } from './hooks.ts';
+import type { KeyChanges } from './key-details.ts';
 import type { KeyScope } from './keys.tsx';
 import { useMay } from './may.ts';
-import { Action, Bytes, Empty, Failure, Incomplete } from './parts.tsx';
-import { type FoundKey, skippedNode, totalKeys, watchSlots } from './scan.ts';
+import { Action, Bytes, Empty, Failure, Incomplete, RefreshButton } from './parts.tsx';
+import { skippedNode, totalKeys, watchSlots } from './scan.ts';
 import { Table } from './table.tsx';
 
 const keptMax = 100;
@@ -29,17 +30,13 @@ const measuredSeconds = 10;
 
 export interface RankedProps {
   readonly target: KeyScope;
-  readonly open: FoundKey | undefined;
-  readonly show: (key: FoundKey) => void;
-}
-
-interface LargeKey extends FoundKey {
-  readonly bytes: number;
-  readonly type: string;
+  readonly open: string | undefined;
+  readonly show: (name: string) => void;
+  readonly changes: KeyChanges | undefined;
 }
 
 interface Ranking {
-  readonly keys: readonly LargeKey[];
+  readonly keys: readonly MeasuredKey[];
   readonly looked: number;
   readonly total: number;
   readonly isOn: boolean;
@@ -47,8 +44,9 @@ interface Ranking {
   readonly skipped: readonly Missing[];
 }
 
-export function LargeKeys({ open, target, show }: RankedProps): VNode {
-  const may = useMay();
+export function LargeKeys(props: RankedProps & { refresh: () => void }): VNode {
+  const { changes, open, refresh, show, target } = props;
+  const mayScript = useMay()('eval_ro');
   const [ranking, setRanking] = useState<Ranking>({
     keys: [],
     looked: 0,
@@ -64,7 +62,7 @@ export function LargeKeys({ open, target, show }: RankedProps): VNode {
   useEffect(() => {
     const mine = { isOn: true };
     job.current = mine;
-    rank(target, (next) => {
+    rank({ ...target, mayScript }, (next) => {
       if (mine.isOn) setRanking(next);
       return mine.isOn;
     }).catch((error: unknown) => {
@@ -75,7 +73,18 @@ export function LargeKeys({ open, target, show }: RankedProps): VNode {
     };
   }, [target.database, target.nodes.join()]);
   const { error, isOn, keys, looked, skipped, total } = ranking;
-  if (!may('eval_ro')) return <Empty>This view requires permission to run EVAL_RO.</Empty>;
+  useUpdate(() => {
+    if (changes?.database !== target.database) return;
+    if (isOn) return refresh();
+    const others = keys.filter(({ name }) => !changes.keys.some((key) => key.name === name));
+    setRanking({
+      ...ranking,
+      keys: largest(
+        others,
+        changes.keys.filter(({ type }) => type !== 'none'),
+      ),
+    });
+  }, changes);
   return (
     <>
       {error && <Failure text={error} />}
@@ -87,8 +96,8 @@ export function LargeKeys({ open, target, show }: RankedProps): VNode {
         label="Largest keys"
         rows={keys}
         idOf={(key) => key.name}
-        open={show}
-        openId={open?.name}
+        open={({ name }) => show(name)}
+        openId={open}
         columns={[
           { title: 'Key', cell: (key) => <Bytes of={key.name} max={160} /> },
           { title: 'Type', width: '7.4rem', cell: (key) => typeLabel(key.type) },
@@ -98,10 +107,12 @@ export function LargeKeys({ open, target, show }: RankedProps): VNode {
       <p class="status" role="status">
         Scanned{' '}
         {total >= 0 ? `${count(looked)} of ${counted(total, 'key')}` : counted(looked, 'key')}.{' '}
-        {isOn && (
+        {isOn ? (
           <button type="button" onClick={stop}>
             Stop
           </button>
+        ) : (
+          <RefreshButton refresh={refresh} />
         )}
       </p>
     </>
@@ -110,25 +121,22 @@ export function LargeKeys({ open, target, show }: RankedProps): VNode {
 
 /** Scans all keys and reports progress to `show`. The scan is cancelled if `show` returns false. */
 async function rank(
-  { database, hasTraffic, nodes }: KeyScope,
+  { database, nodes, ...pace }: KeyScope & { mayScript: boolean },
   show: (ranking: Ranking) => boolean,
 ): Promise<void> {
   const targets = nodes.map((node) => ({ node, database }));
   const movedSlots = await watchSlots(nodes);
   const total = await totalKeys(targets);
   let skipped: Missing[] = [];
-  let keys: LargeKey[] = [];
+  let keys: MeasuredKey[] = [];
   let looked = 0;
   const bytesMin = (): number => keys[keptMax - 1]?.bytes ?? 0;
   for (const target of targets) {
     const { node } = target;
-    const steps = measureKeys({ run: (commands) => run(commands, target), hasTraffic, bytesMin });
+    const steps = measureKeys({ run: (commands) => run(commands, target), ...pace, bytesMin });
     try {
       for await (const step of steps) {
-        keys = largest(
-          keys,
-          step.keys.map((key) => ({ ...key, node })),
-        );
+        keys = largest(keys, step.keys);
         looked += step.scanned;
         if (looked > total) looked = total;
         if (!show({ keys, looked, total, skipped, isOn: true })) return;
@@ -142,7 +150,7 @@ async function rank(
 }
 
 /** Merges new keys into the ranking. SCAN may return a key more than once. */
-function largest(keys: readonly LargeKey[], more: readonly LargeKey[]): LargeKey[] {
+function largest(keys: readonly MeasuredKey[], more: readonly MeasuredKey[]): MeasuredKey[] {
   const known = new Set(keys.map((key) => key.name));
   return [...keys, ...more.filter(({ name }) => !known.has(name))]
     .sort((a, b) => b.bytes - a.bytes)
@@ -201,8 +209,8 @@ export function BusyKeys({ open, target, show }: RankedProps): VNode {
           label="Hot keys"
           rows={value.keys}
           idOf={(key) => key.name}
-          open={({ name }) => show({ name, node })}
-          openId={open?.name}
+          open={({ name }) => show(name)}
+          openId={open}
           columns={[
             { title: 'Key', cell: (key) => <Bytes of={key.name} max={160} /> },
             { title: 'CPU', width: '5.8rem', isNumber: true, cell: (key) => micros(key.micros) },

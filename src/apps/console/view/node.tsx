@@ -10,6 +10,7 @@ import {
   lastSlots,
   managedAs,
   movePlan,
+  outageOf,
   reachablePrimaries,
   roleName,
   slotCount,
@@ -126,7 +127,9 @@ function FailoverPart({ close, node, session, started, topology }: NodeProps): V
   if (primary === undefined) return <p>The primary of this replica is unknown.</p>;
   if (group === undefined) return <Loading what="the group" />;
   const plan =
-    kind === 'raft' ? transferPlan(node) : failoverPlan({ kind, primary, replica: node, group });
+    kind === 'raft'
+      ? transferPlan(node)
+      : failoverPlan({ kind, primary, replica: node, group, outage: outageOf(topology, primary) });
   const done = (): void => {
     started(`A failover of ${primary.address} was requested at ${timeOfDay(Date.now())}.`);
     close();

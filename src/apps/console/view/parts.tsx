@@ -8,6 +8,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { piecesOf } from '../../../common/replies/text.ts';
 import type { Missing } from '../model/topology.ts';
+import type { Session } from './api.ts';
 import { linkTo, textOf } from './hooks.ts';
 
 const shownBytesMax = 400;
@@ -28,13 +29,12 @@ export function Bytes({ of, max = shownBytesMax }: { of: string; max?: number })
 interface KeyLinkProps {
   readonly name: string;
   readonly database?: number | undefined;
-  readonly node?: string | undefined;
 }
 
 /** A link that opens a key in the Keys view. */
-export function KeyLink({ database, name, node }: KeyLinkProps): VNode {
+export function KeyLink({ database, name }: KeyLinkProps): VNode {
   return (
-    <a href={linkTo('keys', { db: database || '', key: name, node: node ?? '' })}>
+    <a href={linkTo('keys', { db: database || '', key: name })}>
       <Bytes of={name} />
     </a>
   );
@@ -113,6 +113,14 @@ async function copyText(text: string): Promise<void> {
   if (!isCopied) throw new Error('not copied');
 }
 
+export function RefreshButton({ refresh }: { refresh: () => void }): VNode {
+  return (
+    <button type="button" class="plain" aria-label="Refresh the list" onClick={refresh}>
+      Refresh
+    </button>
+  );
+}
+
 export function Failure({ text, again }: { text: string; again?: () => void }): VNode {
   return (
     <p class="notice bad" role="alert">
@@ -142,6 +150,11 @@ export function Incomplete({ skipped }: { skipped: readonly Missing[] }): VNode 
   const nodes = [...new Set(skipped.map(({ node }) => node))].join(', ');
   const are = skipped.some(({ isUncertain }) => isUncertain) ? 'may be' : 'are';
   return <Failure text={`Keys on ${nodes} ${are} missing from this list: ${skipped[0].why}`} />;
+}
+
+/** Says that a view does not cover the whole cluster. */
+export function ThisNode({ session: { address, kind } }: { session: Session }): VNode | null {
+  return kind === 'cluster' ? <span class="quiet">This shows only the node {address}.</span> : null;
 }
 
 export function Empty({ children }: { children: ComponentChildren }): VNode {

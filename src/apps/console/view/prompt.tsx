@@ -1,67 +1,33 @@
 /**
  * A command prompt like that of redis-cli, with completion and argument hints from COMMAND DOCS.
  *
- * Tab accepts the selected completion. Up and Down move through completions or the history.
+ * Tab or Enter accepts the selected completion. Up and Down move through completions or the history.
  * Enter runs each line of the field as a command, so that several can be pasted at once.
  */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
-import { splitWords } from '../../../common/base/words.ts';
-import { errorOf, type Reply, redirectionOf, replyLines } from '../../../common/replies/reply.ts';
+import { unicodeText } from '../../../common/base/byte-text.ts';
+import { errorOf, type Reply, replyLines } from '../../../common/replies/reply.ts';
 import { shellCommand } from '../../../common/replies/text.ts';
-import { micros } from '../../../common/replies/units.ts';
+import { counted, micros } from '../../../common/replies/units.ts';
 import { type CommandDoc, candidates, type Hint, hintOf, readDocs } from '../model/command-docs.ts';
-import { type CommandTarget, run, runOne, type Session } from './api.ts';
+import { omittedBefore } from '../model/transcript.ts';
+import { runOne, type Session } from './api.ts';
+import { useConnection } from './connection.ts';
 import { textOf, useLoaded } from './hooks.ts';
 import { CopyButton, ErrorMessage } from './parts.tsx';
 
-interface Answered {
-  readonly number: number;
-  readonly line: string;
-  readonly words: readonly string[];
-  readonly reply: Reply;
-  readonly tookMs: number;
-}
-
-const shownMax = 100;
 const historyKey = 'lines';
 const historyMax = 200;
 const fieldRowsMax = 6;
 const arrowSteps: Readonly<Record<string, number>> = { ArrowUp: -1, ArrowDown: 1 };
 
-/** Dangerous commands, which need confirmation. */
-const dangers =
-  /^(?:flushall|flushdb|shutdown|debug|failover|replicaof|slaveof|cluster reset|swapdb)\b/i;
-
 export function Prompt({ session }: { session: Session }): VNode {
-  const [answers, setAnswers] = useState<readonly Answered[]>([]);
-  // A pasted line must see the SELECT of the line before it, without waiting for a redraw.
-  const target = useRef({ database: 0 }).current;
+  const { answers, database, held, send } = useConnection(session);
   const docs = useLoaded(async () => readDocs(await runOne(['COMMAND', 'DOCS'])), []).value ?? [];
   const end = useRef<HTMLDivElement>(null);
-  const send = async (line: string): Promise<void> => {
-    const words = splitWords(byteText(line));
-    if (words === undefined) throw new Error('Unbalanced quotes.');
-    if (words.length === 0) return;
-    if (
-      dangers.test(words.join(' ')) &&
-      !confirm(`Run this command on ${session.address}?\n\n${line}`)
-    ) {
-      throw new Error('Not run.');
-    }
-    const startMs = performance.now();
-    const reply = await answerOf(words, target);
-    const tookMs = performance.now() - startMs;
-    if (/^select$/i.test(words[0]) && errorOf(reply) === undefined)
-      target.database = Number(words[1]);
-    setAnswers((old) =>
-      [...old, { number: (old.at(-1)?.number ?? 0) + 1, line, words, reply, tookMs }].slice(
-        -shownMax,
-      ),
-    );
-  };
-  useEffect(() => end.current?.scrollIntoView({ block: 'nearest' }), [answers]);
+  const isCluster = session.kind === 'cluster';
+  useEffect(() => end.current?.scrollIntoView({ block: 'nearest' }), [answers, held]);
   return (
     <div class="prompt">
       <div class="answers" role="log" aria-label="Replies">
@@ -69,15 +35,20 @@ export function Prompt({ session }: { session: Session }): VNode {
           <p class="quiet">
             Type a command, such as INFO memory or GET user:1. It runs as{' '}
             {unicodeText(session.user)}.
+            {isCluster && ` A command without keys runs only on ${session.address}.`}
           </p>
         )}
-        {answers.map((answer) => (
+        {answers.map((answer, i) => (
           <article key={answer.number}>
+            <Omitted count={omittedBefore(answers, i)} />
             <header>
               <code>{answer.line}</code>
               <span class="quiet">{micros(answer.tookMs * 1000)}</span>
               <CopyButton
-                text={shellCommand(answer.words, session.address)}
+                text={shellCommand(answer.words, session.address, {
+                  database: answer.database,
+                  isCluster,
+                })}
                 label="Copy as command"
               />
             </header>
@@ -86,21 +57,22 @@ export function Prompt({ session }: { session: Session }): VNode {
             </pre>
           </article>
         ))}
+        {held.length > 0 && (
+          <div role="status">
+            <pre>{held.map(({ line }) => line).join('\n')}</pre>
+            <p class="warn">These commands are sent when you enter EXEC or DISCARD.</p>
+          </div>
+        )}
         <div ref={end} />
       </div>
-      <CommandLine docs={docs} database={target.database} send={send} />
+      <CommandLine docs={docs} database={database} send={send} />
     </div>
   );
 }
 
-/** Runs a command and follows one cluster redirection. */
-async function answerOf(words: readonly string[], target: CommandTarget): Promise<Reply> {
-  const [reply] = await run([words], target);
-  const redirection = redirectionOf(reply);
-  if (redirection === undefined) return reply;
-  const { before, node } = redirection;
-  const replies = await run([...before, words], { ...target, node });
-  return replies[before.length];
+export function Omitted({ count }: { count: number }): VNode | null {
+  if (count === 0) return null;
+  return <p class="warn">Not shown: the replies to {counted(count, 'earlier command')}.</p>;
 }
 
 /** Multi-line text, such as the reply to INFO or LATENCY DOCTOR, is shown unquoted. */
@@ -123,6 +95,7 @@ export function CommandLine({ database, docs, send }: LineProps): VNode {
   const [chosen, setChosen] = useState(-1);
   const [past, setPast] = useState(readPast);
   const [pastAt, setPastAt] = useState(0);
+  const sending = useRef(Promise.resolve<Unsent | undefined>(undefined));
   const lines = line.split('\n');
   const found = pastAt === 0 && lines.length === 1 ? candidates(docs, line) : [];
   const hint = hintOf(docs, lines[lines.length - 1]);
@@ -134,20 +107,29 @@ export function CommandLine({ database, docs, send }: LineProps): VNode {
   const take = (doc: CommandDoc): void => change(`${doc.name} `);
   const enter = (event: Event): void => {
     event.preventDefault();
+    if (found[chosen] !== undefined) return take(found[chosen]);
     setError('');
     change('');
-    void sendLines(lines, send, (sent) => setPast((old) => notePast(old, sent))).then((failed) => {
-      if (failed === undefined) return;
+    // Lines that are entered during a long paste must not come between its commands.
+    sending.current = sending.current.then(async (earlier) => {
+      const failed = earlier
+        ? { ...earlier, rest: `${earlier.rest}\n${line}` }
+        : await sendLines(lines, send, (sent) => setPast((old) => notePast(old, sent)));
+      if (failed === undefined) return undefined;
       setError(failed.error);
       change(failed.rest);
+      return sending.current === mine ? undefined : failed;
     });
+    const mine = sending.current;
   };
   const pressed = (event: KeyboardEvent): void => {
     const step = lines.length > 1 ? 0 : (arrowSteps[event.key] ?? 0);
     if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) enter(event);
     else if (event.key === 'Tab' && found.length > 0 && !event.shiftKey) {
       event.preventDefault();
-      take(found[Math.max(chosen, 0)]);
+      take(
+        found[chosen] ?? docs.find(({ name }) => name === line.trim().toUpperCase()) ?? found[0],
+      );
     } else if (event.key === 'Escape') setChosen(-1);
     else if (step !== 0 && found.length > 0) {
       event.preventDefault();
@@ -190,12 +172,17 @@ export function CommandLine({ database, docs, send }: LineProps): VNode {
   );
 }
 
+interface Unsent {
+  readonly error: string;
+  readonly rest: string;
+}
+
 /** Stops at a line that cannot be sent, and returns it with the lines after it. */
 async function sendLines(
   lines: readonly string[],
   send: LineProps['send'],
   sent: (line: string) => void,
-): Promise<{ error: string; rest: string } | undefined> {
+): Promise<Unsent | undefined> {
   for (const [i, line] of lines.entries()) {
     if (line.trim() === '') continue;
     try {

@@ -9,9 +9,10 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { bytesOf, listOf, numberOf } from '../../../common/replies/reply.ts';
 import { type Group, KeyRows } from '../model/groups.ts';
+import type { KeyFilter } from '../model/key-filter.ts';
 import { SlotsMoving } from '../model/memory/measure.ts';
 import type { Missing } from '../model/topology.ts';
-import { type CommandTarget, run, runOne } from './api.ts';
+import { type CommandTarget, runOne, runPage } from './api.ts';
 import { textOf } from './hooks.ts';
 
 export interface FoundKey {
@@ -20,8 +21,7 @@ export interface FoundKey {
 }
 
 export interface Search {
-  /** A glob pattern, as a byte string. */
-  readonly pattern: string;
+  readonly filter: KeyFilter;
   /** The rows are the level of the tree below this prefix. */
   readonly prefix: string;
   /** If false, no key appears twice, and the search pauses only when it has a batch of rows. */
@@ -75,34 +75,33 @@ interface Position {
   readonly skipped: Missing[];
 }
 
-export function useScan(search: Search): { scan: Scan; more: () => void; stop: () => void } {
+export interface Scanning {
+  readonly scan: Scan;
+  readonly more: () => void;
+  readonly stop: () => void;
+  /** Starts again. The rows stay meanwhile, so that the list keeps its position. */
+  readonly repeat: () => void;
+}
+
+export function useScan(search: Search): Scanning {
   const [scan, setScan] = useState(none);
   const job = useRef<{ isOn: boolean; position: Position }>(undefined);
-  const { database, nodes, pattern, prefix, type } = search;
-  const start = (position: Position): void => {
+  const { database, filter, nodes, prefix, type } = search;
+  const start = (position: Position, show = setScan as (scan: Scan) => void): void => {
     if (job.current) job.current.isOn = false;
     const mine = { isOn: true, position };
     job.current = mine;
-    scanKeys(search, position, () => mine.isOn, setScan).catch((error: unknown) => {
+    scanKeys(search, position, () => mine.isOn, show).catch((error: unknown) => {
       if (mine.isOn) setScan((old) => ({ ...old, is: 'failed', error: textOf(error) }));
     });
   };
   useEffect(() => {
     setScan(none);
-    start({
-      cursor: '0',
-      node: 0,
-      looked: 0,
-      wanted: batchFinds,
-      names: new Set(),
-      rows: new KeyRows(prefix),
-      earlier: 0,
-      skipped: [],
-    });
+    start(beginning(prefix));
     return () => {
       if (job.current) job.current.isOn = false;
     };
-  }, [pattern, type, database, nodes.join()]);
+  }, [filter.id, type, database, nodes.join()]);
   const more = (): void => {
     const position = job.current?.position;
     if (position === undefined) return;
@@ -120,7 +119,22 @@ export function useScan(search: Search): { scan: Scan; more: () => void; stop: (
     if (job.current) job.current.isOn = false;
     setScan((old) => ({ ...old, is: 'paused' }));
   };
-  return { scan, more, stop };
+  const repeat = (): void => {
+    const wanted = job.current?.position.wanted ?? batchFinds;
+    start({ ...beginning(prefix), wanted }, (next) =>
+      setScan((old) =>
+        next.is === 'running' && next.rows.length < old.rows.length
+          ? { ...next, rows: old.rows }
+          : next,
+      ),
+    );
+  };
+  return { scan, more, stop, repeat };
+}
+
+function beginning(prefix: string): Position {
+  const found = { names: new Set<string>(), rows: new KeyRows<FoundKey>(prefix), skipped: [] };
+  return { cursor: '0', node: 0, looked: 0, wanted: batchFinds, earlier: 0, ...found };
 }
 
 /** Returns the number of keys that the search keeps in memory. */
@@ -149,19 +163,21 @@ async function scanKeys(
     if (heldBy(position) >= findsMax) return tell('full');
     if (heldBy(position) >= position.wanted) return tell('paused');
     const node = nodes[position.node];
-    const { cursor, names } = await step(search, position.cursor, targets[position.node]).catch(
-      (error: unknown) => {
-        skipped.push(skippedNode(node, error));
-        return { cursor: '0', names: [] };
-      },
-    );
+    const { count, cursor, names } = await step(
+      search,
+      position.cursor,
+      targets[position.node],
+    ).catch((error: unknown) => {
+      skipped.push(skippedNode(node, error));
+      return { count: 0, cursor: '0', names: [] };
+    });
     // Keep these keys even if the search was stopped meanwhile, as the cursor moves past them.
     for (const name of names) {
       if (position.names.has(name)) continue;
       if (search.hasTraffic) position.names.add(name);
       rows.add({ name, node });
     }
-    position.looked += stepKeys;
+    position.looked += count;
     position.cursor = cursor;
     if (cursor === '0') position.node++;
     if (Date.now() - shownMs > showEveryMs) tell('running');
@@ -218,15 +234,16 @@ async function ownSlots(node: string): Promise<string | undefined> {
 }
 
 async function step(
-  { pattern, type }: Search,
+  { filter, type }: Search,
   cursor: string,
   target: CommandTarget,
-): Promise<{ cursor: string; names: string[] }> {
-  const match = pattern === '*' ? [] : ['MATCH', pattern];
+): Promise<{ count: number; cursor: string; names: string[] }> {
+  const match = filter.match === '*' ? [] : ['MATCH', filter.match];
   const only = type === '' ? [] : ['TYPE', type];
-  const reply = await runOne(['SCAN', cursor, ...match, 'COUNT', stepKeys, ...only], target);
+  const scan = (most: number) => ['SCAN', cursor, ...match, 'COUNT', most, ...only];
+  const { count, reply } = await runPage(scan, stepKeys, target);
   const [next, names] = listOf(reply);
-  return { cursor: bytesOf(next), names: listOf(names).map(bytesOf) };
+  return { count, cursor: bytesOf(next), names: listOf(names).map(bytesOf).filter(filter.has) };
 }
 
 /**
@@ -234,37 +251,3 @@ async function step(
  * key would make its writers wait, merely because it has scrolled into view.
  */
 export const sizeSamples = 50_000;
-
-export interface KeyDetails {
-  readonly type: string;
-  /** -1 if the key has no TTL. */
-  readonly expiresMs: number;
-  readonly bytes: number;
-}
-
-/** Reads the type, TTL and memory usage of keys. Called only for visible rows. */
-export async function readDetails(
-  keys: readonly FoundKey[],
-  database: number,
-): Promise<Map<string, KeyDetails>> {
-  const details = new Map<string, KeyDetails>();
-  const byNode = new Map<string | undefined, string[]>();
-  for (const { name, node } of keys) byNode.set(node, [...(byNode.get(node) ?? []), name]);
-  for (const [node, names] of byNode) {
-    const commands = names.flatMap((name) => [
-      ['TYPE', name],
-      ['PTTL', name],
-      ['MEMORY', 'USAGE', name, 'SAMPLES', sizeSamples],
-    ]);
-    const replies = await run(commands, { node, database });
-    names.forEach((name, i) => {
-      const [type, expires, size] = replies.slice(3 * i);
-      details.set(name, {
-        type: bytesOf(type),
-        expiresMs: numberOf(expires),
-        bytes: numberOf(size),
-      });
-    });
-  }
-  return details;
-}

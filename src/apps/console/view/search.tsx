@@ -7,8 +7,8 @@ import { useState } from 'preact/hooks';
 import { byteText } from '../../../common/base/byte-text.ts';
 import { bytesOf, listOf } from '../../../common/replies/reply.ts';
 import { bytes, count, grouped } from '../../../common/replies/units.ts';
-import { failuresOf, type IndexInfo, indexInfo, ownerOf } from '../model/search.ts';
-import { readTopology, run, runOne } from './api.ts';
+import { failuresOf, type IndexInfo, indexInfo } from '../model/search.ts';
+import { run, runOne } from './api.ts';
 import type { ViewProps } from './app.tsx';
 import { noteInLink, useLoaded } from './hooks.ts';
 import { Databases } from './keys.tsx';
@@ -60,7 +60,6 @@ export function Search({ query, session }: ViewProps): VNode {
             key={`${database} ${open}`}
             name={open}
             database={database}
-            isCluster={isCluster}
             close={() => show(undefined)}
           />
         )}
@@ -138,11 +137,10 @@ function IndexList({ database, open, show }: ListProps): VNode {
 interface PanelProps {
   readonly name: string;
   readonly database: number;
-  readonly isCluster: boolean;
   readonly close: () => void;
 }
 
-function IndexPanel({ close, database, isCluster, name }: PanelProps): VNode {
+function IndexPanel({ close, database, name }: PanelProps): VNode {
   const [tab, setTab] = useState('query');
   const [isBuilding, setBuilding] = useState(false);
   const { again, error, value } = useLoaded(
@@ -155,10 +153,7 @@ function IndexPanel({ close, database, isCluster, name }: PanelProps): VNode {
     [],
     isBuilding ? buildingEveryMs : 0,
   );
-  const topology = useLoaded(async () => (isCluster ? (await readTopology()).nodes : []), [value]);
-  const link = (key: string): VNode => (
-    <KeyLink name={key} database={database} node={ownerOf(key, topology.value ?? [])} />
-  );
+  const link = (key: string): VNode => <KeyLink name={key} database={database} />;
   const index = error ? undefined : value;
   return (
     <>

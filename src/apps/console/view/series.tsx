@@ -49,7 +49,6 @@ export function Series({ keyed }: { keyed: OpenKey }): VNode {
 
 function Settings({ info, keyed: { target } }: { info: SeriesInfo; keyed: OpenKey }): VNode {
   const { labels, retentionMs, rules, source } = info;
-  // The links use this key's node, because a rule's source and destination share a cluster slot.
   return (
     <dl>
       <Fact name="Samples">{grouped(info.samples)}</Fact>
@@ -67,14 +66,15 @@ function Settings({ info, keyed: { target } }: { info: SeriesInfo; keyed: OpenKe
       </Fact>
       {source !== undefined && (
         <Fact name="Compacted from">
-          <KeyLink name={source} {...target} />
+          <KeyLink name={source} database={target.database} />
         </Fact>
       )}
       <Fact name="Rules">
         {rules.length === 0 && 'none'}
         {rules.map(({ aggregator, bucketMs, destination }) => (
           <p key={destination}>
-            {aggregator} per {durationText(bucketMs)} to <KeyLink name={destination} {...target} />
+            {aggregator} per {durationText(bucketMs)} to{' '}
+            <KeyLink name={destination} database={target.database} />
           </p>
         ))}
       </Fact>

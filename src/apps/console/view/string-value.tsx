@@ -6,7 +6,7 @@ import { bytesOf } from '../../../common/replies/reply.ts';
 import { bytes } from '../../../common/replies/units.ts';
 import { hexLines, indentedJson } from '../model/string-forms.ts';
 import { runOne } from './api.ts';
-import { makeChange } from './changes.ts';
+import { useEditing } from './changes.ts';
 import { Editor } from './editor.tsx';
 import { useLoaded } from './hooks.ts';
 import type { OpenKey } from './key.tsx';
@@ -18,27 +18,35 @@ const pageBytes = 32_768;
 type Form = 'text' | 'json' | 'hex';
 
 export function StringValue({ keyed }: { keyed: OpenKey }): VNode {
-  const { changed, name, target, size } = keyed;
+  const { name, revision, target, size } = keyed;
+  const { finish, make } = useEditing(keyed);
   const may = useMay();
-  const [start, setStart] = useState(0);
+  const [chosenStart, setStart] = useState(0);
+  const start = chosenStart < size ? chosenStart : 0;
   const [chosen, setForm] = useState<Form>();
-  const [isOpen, setOpen] = useState(false);
-  const { error, value } = useLoaded(
+  // The edit is based on the value that the editor opened with, whatever is read later.
+  const [edited, setEdited] = useState<string>();
+  const { again, error, value } = useLoaded(
     async () => bytesOf(await runOne(['GETRANGE', name, start, start + pageBytes - 1], target)),
-    [name, start, keyed],
+    [name, start, revision],
   );
-  if (value === undefined) return error ? <Failure text={error} /> : <Loading what="the value" />;
+  if (value === undefined)
+    return error ? <Failure text={error} again={again} /> : <Loading what="the value" />;
   const isWhole = size <= pageBytes;
   const json = isWhole && isUnicode(value) ? indentedJson(unicodeText(value)) : undefined;
   const form = chosen ?? (json !== undefined ? 'json' : 'text');
-  const save = async ([next]: readonly string[]): Promise<void> => {
-    const bases = [{ command: ['GET', name], reply: value }];
-    const commands = [['SET', name, next, 'KEEPTTL']];
-    await makeChange(keyed, { bases, commands }, may);
-    changed();
+  const save = ([next]: readonly string[]): Promise<unknown> =>
+    make({
+      bases: [{ command: ['GET', name], reply: edited ?? null }],
+      commands: [['SET', name, next, 'KEEPTTL']],
+    });
+  const close = (): void => {
+    setEdited(undefined);
+    finish();
   };
   return (
     <>
+      {error && <Failure text={error} again={again} />}
       <div class="bar">
         <Tabs
           label="Format"
@@ -47,7 +55,7 @@ export function StringValue({ keyed }: { keyed: OpenKey }): VNode {
           choose={(next) => setForm(next as Form)}
         />
         {may('set') && isWhole && (
-          <button type="button" onClick={() => setOpen(true)}>
+          <button type="button" onClick={() => setEdited(value)}>
             Edit…
           </button>
         )}
@@ -62,13 +70,13 @@ export function StringValue({ keyed }: { keyed: OpenKey }): VNode {
           {form === 'text' && <TextOf value={value} max={pageBytes} />}
         </pre>
       )}
-      {isOpen && (
+      {edited !== undefined && (
         <Editor
           title="Edit value"
-          fields={[['Value', value]]}
+          fields={[['Value', edited]]}
           label="Save"
           save={save}
-          close={() => setOpen(false)}
+          close={close}
         />
       )}
     </>

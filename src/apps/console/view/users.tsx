@@ -12,7 +12,7 @@ import { run, runOne } from './api.ts';
 import type { ViewProps } from './app.tsx';
 import { noteInLink, useLoaded } from './hooks.ts';
 import { useMay } from './may.ts';
-import { Action, Bytes, Empty, Failure, Loading } from './parts.tsx';
+import { Action, Bytes, Empty, Failure, Loading, ThisNode } from './parts.tsx';
 import { Table } from './table.tsx';
 
 export function Users({ query, session }: ViewProps): VNode {
@@ -34,6 +34,7 @@ export function Users({ query, session }: ViewProps): VNode {
   return (
     <>
       {error && <Failure text={error} again={again} />}
+      <ThisNode session={session} />
       <div class="columns">
         <section>
           <h2>Users</h2>
@@ -63,6 +64,12 @@ export function Users({ query, session }: ViewProps): VNode {
   );
 }
 
+const lockedOut: Readonly<Record<string, string>> = {
+  disabled: 'The user is disabled and cannot log in, although its rules permit this.',
+  'none set':
+    'The user has no password and cannot log in with one, although its rules permit this.',
+};
+
 interface Verdict {
   readonly line: string;
   readonly isAllowed: boolean;
@@ -75,8 +82,14 @@ function Trial({ user }: { user: AclUser }): VNode {
   const ask = async (): Promise<void> => {
     const words = splitWords(byteText(line)) ?? [];
     if (words.length === 0) throw new Error('Type a command, such as GET user:1.');
-    const [reply] = await run([['ACL', 'DRYRUN', user.name, ...words]]);
-    const why = errorOf(reply) ?? unicodeText(bytesOf(reply));
+    const [reply, list] = await run([
+      ['ACL', 'DRYRUN', user.name, ...words],
+      ['ACL', 'LIST'],
+    ]);
+    // ACL DRYRUN checks only the rules.
+    const { login } = readUsers(list).find(({ name }) => name === user.name) ?? user;
+    const said = errorOf(reply) ?? unicodeText(bytesOf(reply));
+    const why = (said === 'OK' && lockedOut[login]) || said;
     const verdict = { line, isAllowed: why === 'OK', why };
     setVerdicts((old) => [verdict, ...old.filter((other) => other.line !== line)].slice(0, 20));
   };

@@ -14,7 +14,12 @@ export type DatabaseRequest =
   | { readonly is: 'select'; readonly files: readonly File[] }
   /** Without a file, the database gets the sample data. */
   | { readonly is: 'open'; readonly file: File | undefined }
-  | { readonly is: 'run'; readonly caller: Caller; readonly commands: readonly string[][] };
+  | {
+      readonly is: 'run';
+      readonly caller: Caller;
+      readonly commands: readonly string[][];
+      readonly stringBytes?: number | undefined;
+    };
 
 export type DeploymentRequest =
   | { readonly is: 'start'; readonly name: RunName; readonly replay: Recording | undefined }

@@ -51,7 +51,9 @@ export function useDatabase(): DatabaseState {
     const warning = selection && opened.loaded ? warningText(opened.loaded, selection) : '';
     links.current?.close();
     Object.assign(links, { current: link, next: undefined });
-    sendCommandsWith((commands) => link.ask({ is: 'run', caller: 'browser', commands }));
+    sendCommandsWith((commands, { stringBytes }) =>
+      link.ask({ is: 'run', caller: 'browser', commands, stringBytes }),
+    );
     setCurrent((old) => ({ ...opened, number: (old?.number ?? 0) + 1, link, file, warning }));
     setLoading(undefined);
     link.ask({ is: 'run', caller: 'browser', commands: [['COMMAND', 'DOCS']] }).then(

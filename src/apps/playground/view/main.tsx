@@ -24,7 +24,7 @@ function sectionOf(view: string): string {
 }
 
 function App(): VNode {
-  const { query, view } = useRoute();
+  const { query, view, visit } = useRoute();
   const section = sectionOf(view);
   const database = useDatabase();
   const prompt = usePrompt(database.current);
@@ -37,18 +37,11 @@ function App(): VNode {
         Skip to content
       </button>
       <Header section={section} />
-      <main id="main" key={view} tabIndex={-1} class={`view-${isRunName(view) ? 'run' : section}`}>
+      <main id="main" key={visit} tabIndex={-1} class={`view-${isRunName(view) ? 'run' : section}`}>
         {section === 'prompt' && <PromptView database={database} prompt={prompt} />}
         {section === 'keys' && <FileView database={database} query={query} />}
         {view === 'scenarios' && <ScenarioList />}
-        {isRunName(view) && (
-          <RunView
-            key={query.get('run')}
-            name={view}
-            link={query.get('run')}
-            docs={database.docs}
-          />
-        )}
+        {isRunName(view) && <RunView name={view} link={query.get('run')} docs={database.docs} />}
       </main>
     </>
   );

@@ -58,10 +58,18 @@ export class Database {
     this.#local?.end(new Error('The database is closed'));
   }
 
-  run(caller: Caller, commands: readonly string[][]): Promise<readonly Reply[]> {
+  run(
+    caller: Caller,
+    commands: readonly string[][],
+    stringBytes?: number,
+  ): Promise<readonly Reply[]> {
     return new Promise((resolve, reject) => {
       const queue = this.#queues.get(caller) ?? this.#connect(caller);
-      const isTaken = queue.run(commands, (replies) => resolve(replies as readonly Reply[]));
+      const isTaken = queue.run(
+        commands,
+        (replies) => resolve(replies as readonly Reply[]),
+        stringBytes,
+      );
       if (!isTaken) reject(new Error('The server is busy.'));
     });
   }
@@ -76,7 +84,7 @@ export class Database {
       ended: () => this.#queues.delete(caller),
     });
     // redis-cli's default protocol gives the replies that visitors know.
-    if (caller === 'prompt') commander.send(['HELLO', '2'], 0, () => {});
+    if (caller === 'prompt') commander.send(['HELLO', '2'], { bytesMax: 0 }, () => {});
     const queue = new CommandQueue({
       clock: platform.clock,
       commander,

@@ -20,7 +20,7 @@ async function serve(request: Request): Promise<unknown> {
     case 'open':
       return database.open(request.file);
     case 'run':
-      return database.run(request.caller, request.commands);
+      return database.run(request.caller, request.commands, request.stringBytes);
     default:
       return player.serve(request);
   }

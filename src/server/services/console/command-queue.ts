@@ -7,18 +7,20 @@
  * (2) If a request changes the connection's state (SELECT, MULTI), that state is reset when the
  *     request ends.
  * (3) If a request starts with a SELECT that fails, its other commands are not sent, because they
- *     would run in database 0.
+ *     would run in database 0. The same holds after a MULTI that fails, and after a command of a
+ *     transaction that is refused here, which the server therefore does not abort.
  */
-import { asciiLower } from '../../../common/base/ascii.ts';
+import { asciiUpper } from '../../../common/base/ascii.ts';
 import type { Clock } from '../../../common/platform/clock.ts';
-import type { Commander } from './exchange.ts';
-import type { Json } from './json.ts';
+import type { Commander, Replied } from './exchange.ts';
+import { fieldOf, type Json } from './json.ts';
 
 /** The maximum queue length. */
 const requestsMax = 32;
 /** The limit on the total size of a request's replies. */
 const replyBytesMax = 2 * 1024 * 1024;
-const notRun = { error: 'ERR The command was not run because SELECT failed' };
+
+const nameLengthMax = 64;
 
 export type Commands = readonly (readonly string[])[];
 export type RepliedAll = (replies: readonly Json[]) => void;
@@ -37,6 +39,7 @@ export interface QueueOptions {
 interface Request {
   readonly commands: Commands;
   readonly done: RepliedAll;
+  readonly stringBytesMax: number | undefined;
 }
 
 export class CommandQueue {
@@ -52,18 +55,19 @@ export class CommandQueue {
   }
 
   /** Queues a request. Returns false if the queue is full. */
-  run(commands: Commands, done: RepliedAll): boolean {
+  run(commands: Commands, done: RepliedAll, stringBytesMax?: number): boolean {
     if (this.#requests.length >= requestsMax) return false;
-    this.#requests.push({ commands, done });
+    this.#requests.push({ commands, done, stringBytesMax });
     if (this.#requests.length === 1) this.#begin();
     return true;
   }
 
   #begin(): void {
     if (this.#requests.length === 0) return;
-    const [{ commands, done }] = this.#requests;
+    const [{ commands, done, stringBytesMax }] = this.#requests;
     const replies: Json[] = [];
     let leftBytes = replyBytesMax;
+    let isInTransaction = false;
     const next = (): void => {
       if (replies.length === commands.length) {
         this.#requests.shift();
@@ -72,31 +76,27 @@ export class CommandQueue {
         this.#begin();
         return;
       }
-      this.#send(commands[replies.length], leftBytes, (reply, keptBytes) => {
+      const words = commands[replies.length];
+      const name = asciiUpper(words[0].slice(0, nameLengthMax));
+      const refusal = this.#options.refusal(words);
+      const isNeeded =
+        name === 'MULTI' ||
+        (name === 'SELECT' && replies.length === 0) ||
+        (isInTransaction && refusal !== undefined);
+      if (['MULTI', 'EXEC', 'DISCARD'].includes(name)) isInTransaction = name === 'MULTI';
+      const replied: Replied = (reply = { error: this.#options.lost }, keptBytes) => {
         leftBytes -= keptBytes;
-        replies.push(reply === undefined ? { error: this.#options.lost } : reply);
-        if (replies.length === 1 && isFailedSelect(commands[0], reply)) {
-          while (replies.length < commands.length) replies.push(notRun);
+        replies.push(reply);
+        if (isNeeded && fieldOf(reply, 'error') !== undefined) {
+          const error = `ERR The command was not run because ${name} failed`;
+          while (replies.length < commands.length) replies.push({ error });
         }
         next();
-      });
+      };
+      const { clock, commander } = this.#options;
+      if (refusal !== undefined) clock.soon(() => replied({ error: refusal }, 0));
+      else commander.send(words, { bytesMax: leftBytes, stringBytesMax }, replied);
     };
     next();
   }
-
-  #send(
-    words: readonly string[],
-    bytesMax: number,
-    replied: (reply: Json | undefined, keptBytes: number) => void,
-  ): void {
-    const { clock, commander, refusal } = this.#options;
-    const error = refusal(words);
-    if (error === undefined) commander.send(words, bytesMax, replied);
-    else clock.soon(() => replied({ error }, 0));
-  }
-}
-
-function isFailedSelect([name]: readonly string[], reply: Json | undefined): boolean {
-  const isError = typeof reply === 'object' && reply !== null && 'error' in reply;
-  return isError && asciiLower(name) === 'select';
 }

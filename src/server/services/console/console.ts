@@ -261,13 +261,18 @@ export class Console implements HttpRoutes {
   }
 
   #run({ here, request, respond, consoleLogin }: AuthenticatedCall): void {
-    const { commands, node } = (jsonIn(request) ?? {}) as Readonly<Record<string, unknown>>;
+    const body = (jsonIn(request) ?? {}) as Readonly<Record<string, unknown>>;
+    const { commands, node, stringBytes } = body;
     if (!areCommands(commands)) {
       respond(400, { error: 'Expected {"commands": [["PING"], ...]}, one character per byte' });
       return;
     }
     if (commands.length > commandsMax) {
       respond(413, { error: `A request may contain at most ${commandsMax} commands` });
+      return;
+    }
+    if (stringBytes !== undefined && !isLength(stringBytes)) {
+      respond(400, { error: 'stringBytes must be a positive integer' });
       return;
     }
     const done = (replies: readonly Json[]): void => respond(200, { replies });
@@ -278,8 +283,8 @@ export class Console implements HttpRoutes {
     }
     const isTaken =
       at === undefined || at.isHere
-        ? consoleLogin.here.run(commands, done)
-        : consoleLogin.others.run(at.endpoint, commands, done);
+        ? consoleLogin.here.run(commands, done, stringBytes)
+        : consoleLogin.others.run(at.endpoint, commands, done, stringBytes);
     if (!isTaken) respond(429, { error: 'Too many concurrent requests' });
   }
 }
@@ -304,6 +309,10 @@ function numberIn(query: string, name: string): number {
 /** Returns true for a Latin-1 string. */
 function isBytes(value: unknown): value is string {
   return typeof value === 'string' && !/[^\0-\u00ff]/.test(value);
+}
+
+function isLength(value: unknown): value is number {
+  return Number.isSafeInteger(value) && Number(value) > 0;
 }
 
 function areCommands(value: unknown): value is Commands {

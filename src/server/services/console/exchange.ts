@@ -14,18 +14,20 @@ import { type Json, replyJson } from './json.ts';
 /** Receives a reply. `keptBytes` is the number of bytes of the budget that the reply used. */
 export type Replied = (reply: Json | undefined, keptBytes: number) => void;
 
+export interface Budget {
+  readonly bytesMax: number;
+  /** Longer bulk strings are cut to this length, which leaves room for what follows them. */
+  readonly stringBytesMax?: number | undefined;
+}
+
 /** A connection that sends requests and receives replies. */
 export interface Commander {
-  /**
-   * Sends a command and keeps at most `bytesMax` bytes of the reply. `replied` is called
-   * asynchronously.
-   */
-  send(words: readonly string[], bytesMax: number, replied: Replied): void;
+  /** Sends a command. `replied` is called asynchronously. */
+  send(words: readonly string[], budget: Budget, replied: Replied): void;
   close(): void;
 }
 
-interface Waiting {
-  readonly bytesMax: number;
+interface Waiting extends Budget {
   readonly replied: Replied;
 }
 
@@ -52,8 +54,8 @@ export class Exchange {
     return this.#closeReason;
   }
 
-  expect(bytesMax: number, replied: Replied): void {
-    this.#waiting.push({ bytesMax, replied });
+  expect(budget: Budget, replied: Replied): void {
+    this.#waiting.push({ ...budget, replied });
     if (this.#waiting.length === 1) this.#allow();
   }
 
@@ -90,5 +92,6 @@ export class Exchange {
     this.#replyBytes = 0;
     this.#allowance.isSpent = false;
     this.#allowance.bytes = this.#waiting[0]?.bytesMax ?? 0;
+    this.#allowance.stringBytesMax = this.#waiting[0]?.stringBytesMax;
   }
 }

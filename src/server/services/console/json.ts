@@ -58,7 +58,10 @@ export function replyJson(reply: Reply): Json {
       return { error: reply.text };
     case 'integer':
       return typeof reply.value === 'number' ? reply.value : { integer: String(reply.value) };
-    case 'bulk':
+    case 'bulk': {
+      const text = latin1(reply.bytes, 0, reply.bytes.length);
+      return reply.fullLength === undefined ? text : { part: text, of: reply.fullLength };
+    }
     case 'verbatim':
       return latin1(reply.bytes, 0, reply.bytes.length);
     case 'null':

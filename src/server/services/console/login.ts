@@ -24,7 +24,7 @@ export interface ConsoleLoginOptions extends OwnClientOptions {
   readonly subject: Subject;
 }
 
-const loginReplyBytesMax = 64 * 1024;
+const loginBudget = { bytesMax: 64 * 1024 };
 /** The commands other than SELECT that change how later commands of a connection run. */
 const stateful: ReadonlySet<string> = new Set([
   ...['multi', 'watch', 'readonly', 'client|no-evict', 'client|no-touch', 'client|import-source'],
@@ -71,7 +71,7 @@ export class ConsoleLogin {
     const { password, user } = this.credentials;
     this.session = this.#host.accept(this.#client);
     const words = ['HELLO', '3', 'AUTH', user, password, 'SETNAME', 'console'];
-    this.#client.send(words, loginReplyBytesMax, (reply) => {
+    this.#client.send(words, loginBudget, (reply) => {
       const closed = this.#client.refusal ?? 'ERR The server closed the connection';
       done(reply === undefined ? closed : errorOf(reply));
     });

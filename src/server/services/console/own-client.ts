@@ -8,7 +8,7 @@
 import type { Clock } from '../../../common/platform/clock.ts';
 import type { Address, Connection, ConnectionHandler } from '../../../common/platform/network.ts';
 import { encodeRequest } from '../../../common/resp/request-writer.ts';
-import { type Commander, Exchange, type Replied } from './exchange.ts';
+import { type Budget, type Commander, Exchange, type Replied } from './exchange.ts';
 
 const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} };
 
@@ -52,12 +52,12 @@ export class OwnClient implements Connection, Commander {
     return this.#exchange.closeReason;
   }
 
-  send(words: readonly string[], bytesMax: number, replied: Replied): void {
+  send(words: readonly string[], budget: Budget, replied: Replied): void {
     if (!this.#isOpen) {
       this.#options.clock.soon(() => replied(undefined, 0));
       return;
     }
-    this.#exchange.expect(bytesMax, replied);
+    this.#exchange.expect(budget, replied);
     const bytes = encodeRequest(words);
     this.handler.received(bytes, bytes.length);
   }

@@ -12,16 +12,16 @@ import { Failure } from '../../../common/platform/failure.ts';
 import type { Connecting, Connection, ConnectTo } from '../../../common/platform/network.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import { encodeRequest } from '../../../common/resp/request-writer.ts';
-import { type Commander, Exchange, type Replied } from './exchange.ts';
+import { type Budget, type Commander, Exchange, type Replied } from './exchange.ts';
 import type { Credentials } from './login.ts';
 
 const connectMsMax = 2000;
 const replyMsMax = 30_000;
-const loginReplyBytesMax = 64 * 1024;
+const loginBudget = { bytesMax: 64 * 1024 };
 
 interface Early {
   readonly words: readonly string[];
-  readonly bytesMax: number;
+  readonly budget: Budget;
   readonly replied: Replied;
 }
 
@@ -63,19 +63,19 @@ export class RemoteClient implements Commander {
     });
   }
 
-  send(words: readonly string[], bytesMax: number, replied: Replied): void {
+  send(words: readonly string[], budget: Budget, replied: Replied): void {
     if (this.#isOver || this.#refusal !== undefined) {
       const reply = this.#refusal === undefined ? undefined : { error: this.#refusal };
       this.#options.platform.clock.soon(() => replied(reply, 0));
-    } else if (this.#early !== undefined) this.#early.push({ words, bytesMax, replied });
-    else this.#send(words, bytesMax, replied);
+    } else if (this.#early !== undefined) this.#early.push({ words, budget, replied });
+    else this.#send(words, budget, replied);
   }
 
   /** Resets the connection to its state right after the login. */
   reset(): void {
     if (this.#connection === undefined || this.#isOver) return;
-    this.#send(['RESET'], loginReplyBytesMax, () => {});
-    this.#send(this.#greeting, loginReplyBytesMax, () => {});
+    this.#send(['RESET'], loginBudget, () => {});
+    this.#send(this.#greeting, loginBudget, () => {});
   }
 
   close(): void {
@@ -102,21 +102,21 @@ export class RemoteClient implements Commander {
 
   #logIn(connection: Connection): void {
     this.#connection = connection;
-    this.#send(this.#greeting, loginReplyBytesMax, (reply) => {
+    this.#send(this.#greeting, loginBudget, (reply) => {
       const early = this.#early ?? [];
       this.#early = undefined;
       if (typeof reply === 'object' && reply !== null && 'error' in reply) {
         this.#refusal = String(reply.error);
       }
-      for (const each of early) this.send(each.words, each.bytesMax, each.replied);
+      for (const each of early) this.send(each.words, each.budget, each.replied);
     });
   }
 
-  #send(words: readonly string[], bytesMax: number, replied: Replied): void {
+  #send(words: readonly string[], budget: Budget, replied: Replied): void {
     const bytes = encodeRequest(words);
     this.#limit.cancel();
     this.#limit = this.#limited(replyMsMax);
-    this.#exchange.expect(bytesMax, (reply, keptBytes) => {
+    this.#exchange.expect(budget, (reply, keptBytes) => {
       this.#limit.cancel();
       if (!this.#exchange.isIdle) this.#limit = this.#limited(replyMsMax);
       replied(reply, keptBytes);

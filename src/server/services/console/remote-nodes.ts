@@ -50,10 +50,15 @@ export class RemoteNodes {
   }
 
   /** Queues commands for a node. Returns false if its queue is full. */
-  run(endpoint: NodeAddress, commands: Commands, done: RepliedAll): boolean {
+  run(
+    endpoint: NodeAddress,
+    commands: Commands,
+    done: RepliedAll,
+    stringBytesMax?: number,
+  ): boolean {
     const remote = this.#remote(endpoint);
     remote.usedMs = this.#host.platform.clock.nowMs();
-    return remote.queue.run(commands, done);
+    return remote.queue.run(commands, done, stringBytesMax);
   }
 
   close(): void {

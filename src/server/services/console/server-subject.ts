@@ -124,6 +124,9 @@ function clusterOf(cluster: Cluster, here: NodeAddress, isTls: boolean): KnownTo
         slots: node.slots.ranges(),
         isHere: node === myself,
         endpoint: address.host === '' ? here : { host: address.host, port },
+        aliases: [address.host, node.hostname].flatMap((host) =>
+          [address.port, address.tlsPort].flatMap((one) => (host && one ? `${host}:${one}` : [])),
+        ),
         role: node.isReplica ? 'replica' : 'primary',
         primary: primary?.id ?? null,
         state: stateOf(node, offset),

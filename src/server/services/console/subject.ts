@@ -11,6 +11,8 @@ export type SlotRange = readonly [from: number, to: number];
 export interface KnownNode {
   readonly id: string;
   readonly endpoint: NodeAddress;
+  /** The other addresses by which a redirection may name the node. */
+  readonly aliases?: readonly string[];
   readonly role: 'primary' | 'replica' | 'sentinel';
   /** The ID of the node's primary. */
   readonly primary: string | null;

@@ -36,7 +36,11 @@ export class Topology {
 
   /** Returns the node with this address, if it is in the topology. */
   find(here: NodeAddress, address: string): KnownNode | undefined {
-    return this.nodes(here).find(({ endpoint }) => endpointText(endpoint) === address);
+    const nodes = this.nodes(here);
+    return (
+      nodes.find(({ endpoint }) => endpointText(endpoint) === address) ??
+      nodes.find(({ aliases }) => aliases?.includes(address))
+    );
   }
 
   json(here: NodeAddress, own: { readonly version: string }): Json {
@@ -50,7 +54,7 @@ export class Topology {
       if (report?.why !== undefined) missing.push({ node: address, why: report.why });
       const state = report?.isSilent === true && node.state !== 'failed' ? 'suspected' : node.state;
       const metrics = node.isHere ? this.#ownMetrics(own.version) : metricsOf(report);
-      return { ...node, ...metrics, state, endpoint: undefined, address };
+      return { ...node, ...metrics, state, endpoint: undefined, aliases: undefined, address };
     });
     const moves = new Map<string, SlotMove>();
     const reported = nodes.flatMap((node) => this.#census.of(node)?.moves ?? []);

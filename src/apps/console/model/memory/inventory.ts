@@ -45,22 +45,47 @@ export class Inventory {
   /** Ignores keys that were added before. All keys of a database must be added before the next. */
   add(keys: readonly MeasuredKey[], source: Source): void {
     if (source.database !== this.sources.at(-1)?.database) this.#seen = [];
-    for (const { bytes, name, ttlMs, type } of keys) {
+    for (const key of keys) {
+      const { name } = key;
       const seen = this.#setOf(name);
       if (seen.has(name)) continue;
       this.isFull ||=
         this.size >= this.#limits.keysMax || this.#nameBytes >= this.#limits.nameBytesMax;
       if (this.isFull) return;
       seen.add(name);
-      if (!this.#typeNames.has(type)) this.#typeNames.set(type, type);
-      this.names.push(name);
-      this.bytes.push(bytes);
-      this.ttlsMs.push(ttlMs);
-      this.types.push(this.#typeNames.get(type) as string);
-      this.sources.push(source);
-      this.totalBytes += bytes;
-      this.#nameBytes += name.length;
+      this.#append(key, source);
     }
+  }
+
+  /** Returns a copy that has the present state of these keys. The type `none` removes a key. */
+  with(keys: readonly MeasuredKey[], database: number): Inventory {
+    const copy = new Inventory(this.#limits);
+    const names = keys.map(({ name }) => name);
+    let added = keys.filter(({ type }) => type !== 'none');
+    for (let i = 0; i <= this.size; i++) {
+      const source = this.sources.at(i);
+      // The keys stay in the order of their databases.
+      if (added.length > 0 && (source === undefined || source.database > database)) {
+        for (const key of added) copy.#append(key, { database, node: undefined });
+        added = [];
+      }
+      if (source === undefined || (source.database === database && names.includes(this.names[i])))
+        continue;
+      copy.#append(this.keyAt(i), source);
+    }
+    copy.isFull = this.isFull;
+    return copy;
+  }
+
+  #append({ bytes, name, ttlMs, type }: MeasuredKey, source: Source): void {
+    if (!this.#typeNames.has(type)) this.#typeNames.set(type, type);
+    this.names.push(name);
+    this.bytes.push(bytes);
+    this.ttlsMs.push(ttlMs);
+    this.types.push(this.#typeNames.get(type) as string);
+    this.sources.push(source);
+    this.totalBytes += bytes;
+    this.#nameBytes += name.length;
   }
 
   /** Frees the memory that only `add` needs. */

@@ -4,6 +4,7 @@
  * (1) A script measures the keys of one SCAN call, because a command for each key would take 100
  *     times as long. A script blocks other clients, so it has a budget of elements to visit. Keys
  *     that exceed the budget get a MEMORY USAGE of their own, which the server runs in slices.
+ *     A user who may not run scripts gets the slow way.
  * (2) No command here counts as an access to a key, so eviction is not affected.
  * (3) A cluster node refuses the keys of a slot that it does not own, such as one that it imports.
  *     They are skipped, and the scan then ends with `SlotsMoving`.
@@ -15,6 +16,7 @@ import {
   listOf,
   numberOf,
   type Reply,
+  redirectionOf,
 } from '../../../../common/replies/reply.ts';
 
 export interface MeasuredKey {
@@ -37,6 +39,8 @@ export interface MeasureOptions {
   readonly run: (commands: readonly (string | number)[][]) => Promise<readonly Reply[]>;
   /** False if no application uses the server. Steps are then longer, which is faster. */
   readonly hasTraffic: boolean;
+  /** False if the user may not run EVAL_RO. */
+  readonly mayScript?: boolean;
   /** Keys that are smaller than its result may be left out. */
   readonly bytesMin?: () => number;
 }
@@ -86,12 +90,14 @@ return { reply[1], #reply[2], table.concat(facts, ' '), table.concat(names), ref
 
 /** Like SCAN, it may yield a key twice, and may miss keys that are added meanwhile. */
 export async function* measureKeys(options: MeasureOptions): AsyncGenerator<Step, void> {
-  const { bytesMin, hasTraffic, run } = options;
+  const { bytesMin, hasTraffic, mayScript = true, run } = options;
   const { budgetBytes, stepKeys } = hasTraffic ? paces.careful : paces.fast;
   let count = stepKeys;
   let refused = 0;
   for (let cursor = '0'; ; ) {
-    const command = ['EVAL_RO', script, 0, cursor, count, budgetBytes, bytesMin?.() ?? 0];
+    const command = mayScript
+      ? ['EVAL_RO', script, 0, cursor, count, budgetBytes, bytesMin?.() ?? 0]
+      : ['SCAN', cursor, 'COUNT', count];
     const [reply] = (await run([command])).map(checked);
     const parts = listOf(reply);
     if (isTruncated(reply) || parts.some(isTruncated)) {
@@ -99,13 +105,46 @@ export async function* measureKeys(options: MeasureOptions): AsyncGenerator<Step
       count = Math.ceil(count / 4);
       continue;
     }
-    const keys = await completed(unpack(bytesOf(parts[2]), bytesOf(parts[3])), run);
-    yield { keys, scanned: numberOf(parts[1]) };
+    const step = mayScript ? await scriptStep(parts, run) : await plainStep(parts, run);
+    yield { keys: step.keys, scanned: step.scanned };
     cursor = bytesOf(parts[0]);
-    refused += numberOf(parts[4]);
+    refused += step.refused;
     if (cursor === '0') break;
   }
   if (refused > 0) throw new SlotsMoving();
+}
+
+type Run = MeasureOptions['run'];
+type CountedStep = Step & { readonly refused: number };
+
+async function scriptStep(parts: readonly Reply[], run: Run): Promise<CountedStep> {
+  const keys = await completed(unpack(bytesOf(parts[2]), bytesOf(parts[3])), run);
+  return { keys, scanned: numberOf(parts[1]), refused: numberOf(parts[4]) };
+}
+
+async function plainStep([, found]: readonly Reply[], run: Run): Promise<CountedStep> {
+  const names = listOf(found).map(bytesOf);
+  const replies = await run(names.flatMap((name) => detailCommands(name, 0)));
+  for (const reply of replies) if (!redirectionOf(reply)) checked(reply);
+  const keys = names.map((name, i) => detailsOf(name, replies.slice(3 * i, 3 * i + 3)));
+  return {
+    keys: keys.filter(({ bytes, type }) => type !== '' && type !== 'none' && bytes >= 0),
+    scanned: names.length,
+    refused: replies.filter(redirectionOf).length,
+  };
+}
+
+export function detailCommands(name: string, samples: number): (string | number)[][] {
+  return [
+    ['TYPE', name],
+    ['PTTL', name],
+    ['MEMORY', 'USAGE', name, 'SAMPLES', samples],
+  ];
+}
+
+/** Reads the replies to `detailCommands`. */
+export function detailsOf(name: string, [type, ttl, size]: readonly Reply[]): MeasuredKey {
+  return { name, type: bytesOf(type), ttlMs: numberOf(ttl), bytes: numberOf(size) };
 }
 
 function checked(reply: Reply): Reply {
@@ -114,7 +153,7 @@ function checked(reply: Reply): Reply {
   if (error.includes('non local key')) throw new SlotsMoving();
   if (!/^(?:NOPERM|ERR ACL failure)/.test(error)) throw new Error(error);
   throw new Error(
-    'Measuring needs read access to all keys, and permission for EVAL_RO, SCAN, TYPE, PTTL and ' +
+    'Measuring needs read access to all keys, and permission for SCAN, TYPE, PTTL and ' +
       'MEMORY USAGE. This user lacks some of that.',
   );
 }
@@ -136,12 +175,12 @@ function unpack(facts: string, names: string): MeasuredKey[] {
 }
 
 /** Measures the keys that exceeded the script's budget, and drops those that are gone by then. */
-async function completed(keys: MeasuredKey[], run: MeasureOptions['run']): Promise<MeasuredKey[]> {
+async function completed(keys: MeasuredKey[], run: Run): Promise<MeasuredKey[]> {
   const large = keys.filter(({ bytes }) => bytes === unmeasured);
   if (large.length === 0) return keys;
   const replies = await run(large.map(({ name }) => ['MEMORY', 'USAGE', name, 'SAMPLES', 0]));
   const sizeOf = (reply: Reply): number =>
-    /^(?:ASK|MOVED) /.test(errorOf(reply) ?? '') ? unmeasured : numberOf(checked(reply));
+    redirectionOf(reply) ? unmeasured : numberOf(checked(reply));
   const measured = large.map((key, i) => ({ ...key, bytes: sizeOf(replies[i]) }));
   return [...keys, ...measured].filter(({ bytes }) => bytes >= 0);
 }

@@ -6,9 +6,8 @@ import { typeLabel } from '../../model/key-types.ts';
 import type { Breakdown, Filter } from '../../model/memory/breakdown.ts';
 import { keysCsv, totalsCsv } from '../../model/memory/csv.ts';
 import type { Inventory, InventoryKey } from '../../model/memory/inventory.ts';
-import { useMay } from '../may.ts';
 import { Pager } from '../pager.tsx';
-import { Action, Bytes, Empty, Failure, Incomplete, Loading } from '../parts.tsx';
+import { Action, Bytes, Failure, Incomplete, Loading } from '../parts.tsx';
 import { Table } from '../table.tsx';
 import { FilterBar, Totals } from './totals.tsx';
 import { type Analysis, type AnalysisState, download, useBreakdown } from './work.ts';
@@ -24,11 +23,9 @@ export interface MemoryProps {
 }
 
 export function Memory({ note, state: { analysis, start, stop }, ...list }: MemoryProps): VNode {
-  const isAllowed = useMay()('eval_ro');
   useEffect(() => {
-    if (isAllowed && analysis === undefined) start();
+    if (analysis === undefined) start();
   }, []);
-  if (!isAllowed) return <Empty>This view requires permission to run EVAL_RO.</Empty>;
   if (analysis === undefined) return <Loading what="keys" />;
   const { error, expected, inventory, is, skipped } = analysis;
   const share = expected > 0 ? { value: inventory.size / expected } : {};
@@ -66,11 +63,12 @@ function statusOf({ expected, inventory, is, skipped }: Analysis): string {
 
 type ResultsProps = Pick<MemoryProps, 'openId' | 'show'> & { readonly inventory: Inventory };
 
-function Results({ inventory, ...list }: ResultsProps): VNode {
+function Results({ inventory: latest, ...list }: ResultsProps): VNode {
   const [filter, setFilter] = useState<Filter>({ separator: ':' });
-  const breakdown = useBreakdown(inventory, filter);
-  if (breakdown === undefined) return <Loading what="the totals" />;
-  const isBusy = breakdown.filter !== filter;
+  const analyzed = useBreakdown(latest, filter);
+  if (analyzed === undefined) return <Loading what="the totals" />;
+  const { breakdown, inventory } = analyzed;
+  const isBusy = breakdown.filter !== filter || inventory !== latest;
   const hasDatabases = inventory.sources[0].database !== inventory.sources.at(-1)?.database;
   const shared = { breakdown, filter: setFilter };
   // Each new breakdown starts on the first page of its lists.

@@ -6,6 +6,7 @@ import { measureKeys } from '../../model/memory/measure.ts';
 import type { Missing } from '../../model/topology.ts';
 import { run } from '../api.ts';
 import { textOf } from '../hooks.ts';
+import type { KeyChanges } from '../key-details.ts';
 import { readDatabases, skippedNode, totalKeys, watchSlots } from '../scan.ts';
 
 /** The page draws and handles input after this much work. */
@@ -26,11 +27,13 @@ export interface AnalysisState {
   readonly analysis: Analysis | undefined;
   readonly start: () => void;
   readonly stop: () => void;
+  readonly update: (changes: KeyChanges) => void;
 }
 
 interface Scope {
   readonly nodes: readonly (string | undefined)[];
   readonly hasTraffic: boolean;
+  readonly mayScript: boolean;
 }
 
 /** Scans all databases. The result outlives the tab, but not the component that calls this. */
@@ -49,11 +52,17 @@ export function useAnalysis(scope: Scope): AnalysisState {
   const stop = (): void => {
     if (job !== undefined) job.isStopped = true;
   };
-  return { analysis, start: () => setJob({ isStopped: false }), stop };
+  const start = (): void => setJob({ isStopped: false });
+  const update = ({ database, keys }: KeyChanges): void => {
+    if (analysis?.is === 'running') start();
+    else if (analysis)
+      setAnalysis({ ...analysis, inventory: analysis.inventory.with(keys, database) });
+  };
+  return { analysis, start, stop, update };
 }
 
 async function analyze(
-  { hasTraffic, nodes }: Scope,
+  { nodes, ...pace }: Scope,
   job: { readonly isStopped: boolean },
   show: (analysis: Analysis) => void,
 ): Promise<void> {
@@ -61,7 +70,7 @@ async function analyze(
   const state = { inventory, expected: Number.NaN, skipped: [] as Missing[] };
   let shownMs = 0;
   const scan = async (source: Source): Promise<void> => {
-    const steps = measureKeys({ run: (commands) => run(commands, source), hasTraffic });
+    const steps = measureKeys({ run: (commands) => run(commands, source), ...pace });
     for await (const { keys } of steps) {
       inventory.add(keys, source);
       if (job.isStopped || inventory.isFull) return;
@@ -97,19 +106,24 @@ async function sourcesOn(nodes: Scope['nodes']): Promise<Source[]> {
   return sources.flat().sort((a, b) => a.database - b.database);
 }
 
-/** Returns the previous filter's breakdown until that of the new one is ready. */
-export function useBreakdown(inventory: Inventory, filter: Filter): Breakdown | undefined {
-  const [breakdown, setBreakdown] = useState<Breakdown>();
+export interface Analyzed {
+  readonly inventory: Inventory;
+  readonly breakdown: Breakdown;
+}
+
+/** Returns the previous inventory and its breakdown until the new breakdown is ready. */
+export function useBreakdown(inventory: Inventory, filter: Filter): Analyzed | undefined {
+  const [analyzed, setAnalyzed] = useState<Analyzed>();
   useEffect(() => {
     let isCurrent = true;
     void inSlices(breakdownOf(inventory, filter), () => isCurrent).then(
-      (result) => isCurrent && setBreakdown(result),
+      (breakdown) => isCurrent && breakdown && setAnalyzed({ inventory, breakdown }),
     );
     return () => {
       isCurrent = false;
     };
   }, [inventory, filter]);
-  return breakdown;
+  return analyzed;
 }
 
 export async function download(name: string, pieces: Generator<string, void>): Promise<void> {
