@@ -201,6 +201,20 @@ test('replicas are assigned, and a node that is not empty does not join', async 
   assert.match(full.output, /is not empty! Reshard data away and try again\./);
 });
 
+test('a node that is down is removed, unless it has slots', async (t) => {
+  const nodes = await clusterNodes(t, 4);
+  const [first, , owner, replica] = nodes;
+  await create(nodes.slice(0, 3));
+  await succeed('starling-cli', 'add-node', replica.place, first.place, '--cluster-slave');
+  const [ownerId, replicaId] = [await idOf(owner), await idOf(replica)];
+  for (const { peer } of [owner, replica]) peer.kill();
+  const refused = await run('starling-cli', ['del-node', first.place, ownerId]);
+  assert.match(refused.output, /is not empty!/);
+  await succeed('starling-cli', 'del-node', first.place, replicaId);
+  const again = await run('starling-cli', ['del-node', nodes[1].place, replicaId]);
+  assert.match(again.output, /No such node ID/);
+});
+
 test('a reshard prompts for missing arguments, and shows its plan', async (t) => {
   const nodes = await clusterNodes(t, 3);
   await create(nodes);

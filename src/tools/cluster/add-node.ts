@@ -113,10 +113,11 @@ export async function runDeleteNode(context: ToolContext): Promise<boolean> {
   const [first, id] = context.options.words;
   const endpoint = addressOf([first]);
   printLine('info', `>>> Removing node ${id} from cluster ${address(endpoint)}`);
-  const { all } = await findMembers(endpoint, context.login);
-  const node = all.find((member) => member.id === id.toLowerCase());
+  const { all, missing } = await findMembers(endpoint, context.login);
+  const live = all.find((member) => member.id === id.toLowerCase());
+  const node = live ?? missing.find((other) => other.id === id.toLowerCase());
   if (node === undefined) throw stop(`[ERR] No such node ID ${id}`);
-  if (node.slots.size > 0 || (isPrimary(node) && (await hasKeys(node)))) {
+  if (node.slots.size > 0 || (live !== undefined && isPrimary(live) && (await hasKeys(live)))) {
     const advice = 'Reshard data away and try again.';
     throw stop(`[ERR] Node ${address(node)} is not empty! ${advice}`);
   }
@@ -128,8 +129,12 @@ export async function runDeleteNode(context: ToolContext): Promise<boolean> {
     // If the removed node has only just joined, `other` may not know it yet.
     if (error?.includes('Unknown node') !== true && !succeeded(other, error)) return false;
   }
+  if (live === undefined) {
+    printLine('warning', '*** The deleted node is down. Reset it before you use it again.');
+    return true;
+  }
   printLine('info', '>>> Sending CLUSTER RESET SOFT to the deleted node.');
-  return succeeded(node, errorOf(await node.link.ask('CLUSTER', 'RESET', 'SOFT')));
+  return succeeded(node, errorOf(await live.link.ask('CLUSTER', 'RESET', 'SOFT')));
 }
 
 /** A node without slots can still hold keys from an interrupted migration. */

@@ -35,6 +35,8 @@ export interface Members {
   /** The list starts with the node that was contacted first. */
   readonly all: Member[];
   readonly unreachablePrimaries: number;
+  /** The nodes that were left out, as the first node knows them. */
+  readonly missing: readonly ClusterNode[];
 }
 
 export interface ShardNodes<N> {
@@ -50,14 +52,15 @@ export async function findMembers(endpoint: NodeAddress, login: Login): Promise<
   const others = table.filter(({ id }) => id !== node.id);
   const found = await Promise.all(others.map((other) => openMember(other, login)));
   const all = [node];
-  const lost: ClusterNode[] = [];
+  const missing: ClusterNode[] = [];
   found.forEach((member, i) => {
     if (typeof member !== 'string') all.push(member);
     else {
       if (member !== '') printError(member);
-      if (isPrimary(others[i])) lost.push(others[i]);
+      missing.push(others[i]);
     }
   });
+  const lost = missing.filter(isPrimary);
   const replaced =
     lost.length === 0 ? [] : replacedIn(await node.link.askSoon('CLUSTER', 'SHARDS'));
   const unreachablePrimaries = lost.filter(({ id }) => !replaced.includes(id)).length;
@@ -67,7 +70,7 @@ export async function findMembers(endpoint: NodeAddress, login: Login): Promise<
     const claim = `claims to be slave of unknown node ID ${primaryId}`;
     printLine('warning', `*** WARNING: ${address(member)} ${claim}.`);
   }
-  return { all, unreachablePrimaries };
+  return { all, missing, unreachablePrimaries };
 }
 
 /**

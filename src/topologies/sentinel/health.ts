@@ -214,10 +214,15 @@ function reasonOf(state: State, about: AnyWatched): string {
   return about.isDown && isLive ? ' #role slave' : '';
 }
 
-function isSilent({ nowMs }: State, about: AnyWatched): boolean {
+function isSilent(state: State, about: AnyWatched): boolean {
+  return silenceMs(state, about) > about.downAfterMs;
+}
+
+/** Returns the time for which a PING has been unanswered, or impossible to send. */
+export function silenceMs({ nowMs }: State, about: AnyWatched): number {
   const { availableMs, waitsSinceMs } = about.contact;
-  if (waitsSinceMs !== 0) return nowMs - waitsSinceMs > about.downAfterMs;
-  return isDisconnected(about) && nowMs - availableMs > about.downAfterMs;
+  if (waitsSinceMs !== 0) return nowMs - waitsSinceMs;
+  return isDisconnected(about) ? nowMs - availableMs : 0;
 }
 
 /**

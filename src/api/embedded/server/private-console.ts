@@ -3,6 +3,7 @@
  * can reach, so the port is open only while it is needed and admits only the holder of a token.
  *
  *   starling-cli --console ── connects to the private socket ──▶ a port opens on 127.0.0.1
+ *                          ── the token of an earlier server, if any, which is accepted too ──▶
  *                          ◀── one line: the URL with the token
  *                          ── disconnects ──▶ the port closes, and the logins end
  */
@@ -32,10 +33,7 @@ export function offerConsole(server: Server, address: string): () => void {
       true,
     );
     requesters.add(requester);
-    requester
-      .on('error', () => {})
-      .resume()
-      .unref();
+    requester.on('error', () => {}).unref();
     requester.once('close', () => {
       requesters.delete(requester);
       if (requesters.size === 0) server.event(() => site?.close());
@@ -57,18 +55,26 @@ export function offerConsole(server: Server, address: string): () => void {
 }
 
 function serve(server: Server, site: Console, requester: Socket): void {
+  const revocations: (() => void)[] = [];
+  const invite = (token: string): void => {
+    const password = server.config.text('requirepass');
+    revocations.push(site.consoleLogins.invite(token, { user: 'default', password }));
+  };
+  requester.once('data', (line) => {
+    const [earlier] = /^[\w-]{24}(?=\n)/.exec(String(line)) ?? [];
+    if (earlier !== undefined) invite(earlier);
+  });
+  requester.once('close', () => {
+    for (const revoke of revocations) revoke();
+  });
   site.applyConfig();
   server.platform.http?.listen({ host, port: 0, isTls: false }, site, (listening) => {
     if (listening instanceof Failure) requester.end(`${listening.message}\n`);
     else if (requester.destroyed) listening.close();
     else {
       const token = randomBytes(18).toString('base64url');
-      const password = server.config.text('requirepass');
-      const revoke = site.consoleLogins.invite(token, { user: 'default', password });
-      requester.once('close', () => {
-        revoke();
-        listening.close();
-      });
+      invite(token);
+      requester.once('close', () => listening.close());
       requester.write(`http://${host}:${listening.port}/#token=${token}\n`);
     }
   });

@@ -46,7 +46,7 @@ export function onSessionEnd(listener: () => void): void {
 
 const answerMsMax = 30_000;
 
-async function ask<Answer>(path: string, body?: unknown): Promise<Answer> {
+async function ask<Answer>(path: string, body?: unknown, mayLogIn = true): Promise<Answer> {
   let response: Response;
   try {
     response = await fetch(`/api/${path}`, {
@@ -60,7 +60,10 @@ async function ask<Answer>(path: string, body?: unknown): Promise<Answer> {
   }
   const answer = (await response.json().catch(() => ({}))) as Partial<Record<string, unknown>>;
   if (response.ok) return answer as Answer;
-  if (response.status === 401 && path !== 'login' && path !== 'session') sessionEnded();
+  if (response.status === 401 && path !== 'login') {
+    if (mayLogIn && (await logInByToken())) return ask(path, body, false);
+    sessionEnded();
+  }
   const text = typeof answer.error === 'string' ? answer.error : `HTTP ${response.status}`;
   throw new ApiError(text, response.status, Number(answer.retryAfter ?? 0));
 }
@@ -77,15 +80,27 @@ export function logIn(user: string, password: string): Promise<unknown> {
   return ask('login', { user, password });
 }
 
-/**
- * Logs in with the token from a console link. An embedded server prints such a link when it is
- * started with `console: true`.
- */
-export function logInByToken(token: string): Promise<unknown> {
-  return ask('login', { token });
+const tokenKey = 'token';
+
+/** Keeps the token of an embedded database's link, with which the tab logs in to each server. */
+export function keepToken(token: string): void {
+  sessionStorage.setItem(tokenKey, token);
+}
+
+let loggingIn: Promise<boolean> | undefined;
+
+/** Returns false if there is no token, or if it has expired. */
+export async function logInByToken(): Promise<boolean> {
+  const token = sessionStorage.getItem(tokenKey);
+  if (token === null) return false;
+  loggingIn ??= ask('login', { token })
+    .then(Boolean, () => false)
+    .finally(() => (loggingIn = undefined));
+  return loggingIn;
 }
 
 export function logOut(): Promise<unknown> {
+  sessionStorage.removeItem(tokenKey);
   return ask('logout', {});
 }
 

@@ -1,7 +1,7 @@
 /** The page's entry point. Shows the login form or the console. */
 import { render, type VNode } from 'preact';
 import { useCallback, useEffect, useState } from 'preact/hooks';
-import { logInByToken, type Needs, onSessionEnd, readSession, type Session } from './api.ts';
+import { keepToken, logInByToken, type Needs, onSessionEnd, readSession, type Session } from './api.ts';
 import { App } from './app.tsx';
 import { linkTo, textOf } from './hooks.ts';
 import { Login } from './login.tsx';
@@ -41,21 +41,15 @@ function Root(): VNode {
   }
 }
 
-/**
- * Returns the login token from the URL. Also removes the token from the URL, so that it does not
- * stay in the browser's history.
- */
-function takeToken(): string | undefined {
-  const token = /^#token=(.+)$/.exec(location.hash)?.[1];
-  if (token !== undefined) history.replaceState(null, '', linkTo('overview'));
-  return token;
-}
-
 async function stateOfSession(): Promise<State> {
-  const token = takeToken();
-  // If the token has expired, ignore the error. A user without a session gets the login form.
-  if (token !== undefined) await logInByToken(token).catch(() => {});
-  const session = await readSession();
+  const token = /^#token=(.+)$/.exec(location.hash)?.[1];
+  if (token !== undefined) {
+    keepToken(token);
+    // The token must not stay in the browser's history.
+    history.replaceState(null, '', linkTo('overview'));
+  }
+  let session = await readSession();
+  if (!('user' in session) && (await logInByToken())) session = await readSession();
   if (!('user' in session)) return { is: 'outside', needs: session };
   return { is: 'inside', session };
 }

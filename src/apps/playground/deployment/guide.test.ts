@@ -28,7 +28,10 @@ const claims: Readonly<Record<ScenarioName, readonly Claim[]>> = {
       /is (?:now )?([\d.]+) KB behind/,
       (it, kb) => Math.abs(lagOf(it) / 1024 / Number(kb) - 1) < 0.01,
     ],
-    [/missed is still in it/, (it) => nodeOf(it, 'node-2')?.isCut && lagOf(it) < 2 * 16_384],
+    [
+      /now holds ([\d.]+) KB. What node-2 has missed is still in it/,
+      (it, kb) => nodeOf(it, 'node-2')?.isCut && lagOf(it) / 1024 <= 1.01 * Number(kb),
+    ],
     [/has overflowed/, (it) => nodeOf(it, 'node-2')?.isCut && lagOf(it) > 16_384],
     [/This is a full sync/, (it) => hasEvent(it, /in a full sync/)],
   ],
@@ -50,7 +53,10 @@ const claims: Readonly<Record<ScenarioName, readonly Claim[]>> = {
     ],
     [
       /pings of (sentinel-\d) .* subjectively/,
-      (it, name) => nodeOf(it, name)?.warning === 'SDOWN' && it.client.problem,
+      (it, name) =>
+        nodeOf(it, name)?.warning === 'SDOWN' &&
+        it.client.problem &&
+        it.nodes.every(({ warning = '' }) => !(Number(/for (\S+) s/.exec(warning)?.[1]) > 2)),
     ],
     [/Next, the Sentinels vote/, (it) => hasEvent(it, /ODOWN/) && !hasEvent(it, /is elected/)],
     [
@@ -157,7 +163,14 @@ slowTest('a fault or a change ends the guide, and a step back returns to it', as
   for (const [action, state] of actions) {
     session.act(action);
     assert.equal(session.guide?.state, state, action.join());
+    if (state === 'abandoned') {
+      for (const fault of ['power', 'start'] as const) {
+        session.act([fault, 'node-1']);
+        for (let ms = 0; ms < 1000; ms += stepMs) session.step();
+      }
+    }
     session = await Session.start('power-aof', session.before);
     assert.deepEqual([session.replay, session.guide?.state], ['same', 'waiting']);
+    assert.ok(session.frame.client.targets.every(({ isUp }) => isUp));
   }
 });

@@ -16,12 +16,12 @@ import type { Platform } from '../../../common/platform/platform.ts';
 import { errorOf, type Reply } from '../../../common/replies/reply.ts';
 import type { Reply as WireReply } from '../../../common/resp/reply.ts';
 import { replyJson } from '../../../server/services/console/json.ts';
+import { withEntry } from '../../console/model/transcript.ts';
 import { helpFor } from '../model/help.ts';
 import type { Exchange } from '../model/messages.ts';
 
 type Sender = 'visitor' | 'guide';
 
-const exchangesMax = 100;
 const limits = { connectMsMax: 2000, replyMsMax: 10_000, replyBytesMax: 1024 * 1024 };
 const feedCommands = { subscriptions: /^[ps]?(?:un)?subscribe$/i, MONITOR: /^monitor$/i };
 const closed = (purpose: string): Reply => ({ error: `The connection for ${purpose} was closed` });
@@ -53,7 +53,7 @@ export class Operator {
     let received: Reply | undefined;
     const replied = (reply: Reply): void => {
       received = reply;
-      this.exchanges = this.exchanges.map((one) => (one === sent ? { ...sent, reply } : one));
+      this.exchanges = withEntry(this.exchanges, { ...sent, reply });
     };
     const words = splitWords(byteText(line)) ?? [];
     const help = helpFor(words);
@@ -77,7 +77,7 @@ export class Operator {
 
   #add({ machine }: SimNode, line: string, reply: Reply | undefined): Exchange {
     const exchange = { number: ++this.#count, prompt: machine.name, line, reply };
-    this.exchanges = [...this.exchanges, exchange].slice(-exchangesMax);
+    this.exchanges = withEntry(this.exchanges, exchange);
     return exchange;
   }
 

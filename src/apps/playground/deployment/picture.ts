@@ -5,14 +5,15 @@ import type { SimNode } from '../../../api/testkit/lab/nodes.ts';
 import { counted, grouped } from '../../../common/replies/units.ts';
 import { SentinelNode } from '../../../server/sentinel/node.ts';
 import type { Server } from '../../../server/server.ts';
+import { silenceMs } from '../../../topologies/sentinel/health.ts';
 import type { ClientPicture, NodePicture } from '../model/messages.ts';
 import { clientName, type Deployment } from './deployment.ts';
 import { keyOfWrite } from './writer.ts';
 
 type Details = Omit<NodePicture, 'name' | 'address' | 'state' | 'isCut'>;
 
-/** A Sentinel pings once a second, so a longer silence is the start of a timeout. */
-const silenceMsMin = 1300;
+/** A PING that is unanswered for this long is the start of a timeout. */
+const silenceMsMin = 300;
 
 export function nodePictures(deployment: Deployment): NodePicture[] {
   return deployment.members.map((node) => {
@@ -20,7 +21,7 @@ export function nodePictures(deployment: Deployment): NodePicture[] {
     const { server } = node;
     const { source, warning, ...details } =
       server instanceof SentinelNode
-        ? sentinelDetails(server, name, deployment)
+        ? sentinelDetails(server, deployment)
         : serverDetails(server as Server, deployment);
     const live = node.isStarted ? { ...(source && { source }), ...(warning && { warning }) } : {};
     const identity = { name, address: addressOf(node), isCut: deployment.isCut(name) };
@@ -52,7 +53,6 @@ function stateOf({ isRunning, isStarted, machine }: SimNode): NodePicture['state
 
 function sentinelDetails(
   { sentinel }: SentinelNode,
-  name: string,
   deployment: Deployment,
 ): Details {
   const [primary] = sentinel.state.primaries.values();
@@ -62,7 +62,7 @@ function sentinelDetails(
   const details: Details = { role: 'sentinel', facts: [`primary is ${primaryName}`] };
   if (currentAddress !== address) return details;
   if (isDown) return { ...details, warning: isObjectivelyDown ? 'ODOWN' : 'SDOWN' };
-  const silentMs = deployment.nowMs - deployment.traffic.heardMs(primaryName, name);
+  const silentMs = Math.min(silenceMs(sentinel.state, primary), primary.downAfterMs);
   if (silentMs < silenceMsMin) return details;
   return { ...details, warning: `no pong for ${(silentMs / 1000).toFixed(1)} s` };
 }

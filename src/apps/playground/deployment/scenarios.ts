@@ -75,9 +75,11 @@ function* partialSync(
   behind: () => string,
   hasOverflowed: () => boolean,
 ): Steps<boolean> {
+  const { backlog } = run.servers[0].server.replication.history;
+  const held = (): string => bytes((backlog?.end ?? 0) - (backlog?.start ?? 0));
   yield {
     text: () => `node-2 has noticed that the link is dead. It is ${behind()} behind. The primary
-      keeps its most recent writes in a buffer, the backlog, which holds about 16 KB here. What
+      keeps its most recent writes in a buffer, the backlog, which now holds ${held()}. What
       node-2 has missed is still in it.`,
     button: 'Reconnect the replica',
     isOver: hasOverflowed,

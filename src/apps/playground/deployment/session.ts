@@ -3,8 +3,8 @@
  * link, and knows nothing of real time.
  *
  * (1) A simulation cannot run backwards. A step back is a new session, which replays this one up to
- *     an earlier stop: an explanation of the guide, or else an event or the moment before an
- *     action.
+ *     an earlier stop: the moment before an action, and an explanation of the guide or, without a
+ *     guide, an event. Once the guide is abandoned, the last stop remains the one that it had.
  */
 import { byteText } from '../../../common/base/byte-text.ts';
 import { splitWords } from '../../../common/base/words.ts';
@@ -80,9 +80,7 @@ export class Session {
     deployment.step();
     const hasExplanation = guide?.check() === true;
     const hasEvent = deployment.log.hasEventAt(deployment.nowMs);
-    if (hasExplanation || (hasEvent && (guide?.state ?? 'abandoned') === 'abandoned')) {
-      this.#addStop();
-    }
+    if (hasExplanation || (hasEvent && guide === undefined)) this.#addStop();
     if (this.replay !== 'running' || this.#replayed === undefined) return !hasExplanation;
     return this.#continueReplay(this.#replayed);
   }
@@ -134,7 +132,7 @@ export class Session {
   #apply(action: Action): void {
     const { deployment, guide } = this;
     const isChange = action[0] === 'command' ? this.#mayChange(action[2]) : action[0] !== 'next';
-    if (isChange) this.#addStop();
+    if (isChange && guide?.state !== 'abandoned') this.#addStop();
     this.#actions.push([deployment.nowMs, ...action]);
     if (isChange) guide?.abandon();
     if (action[0] === 'next') {

@@ -23,8 +23,6 @@ export class Traffic {
   readonly #kind: Kind;
   /** The latest ping, pong and message of each higher rank from each node to each other. */
   readonly #latest = new Map<string, Signal>();
-  /** When each node last heard from each other. */
-  readonly #heardMs = new Map<string, number>();
   #count = 0;
 
   constructor(kind: Kind) {
@@ -37,7 +35,6 @@ export class Traffic {
     for (const kind of this.#kindsIn(bytes, from, to)) {
       const signal = { ...ends, ...how, kind, number: ++this.#count };
       this.#latest.set(`${route} ${isPing(kind) ? kind : rankOf(kind)}`, signal);
-      if (!how.isLost) this.#heardMs.set(route, how.atMs);
       if (!isPing(kind) && this.decisions.push(signal) > decisionsMax) this.decisions.shift();
     }
   }
@@ -45,10 +42,6 @@ export class Traffic {
   /** Returns the messages that the drawing shows at this time. */
   recent(nowMs: number): Signal[] {
     return [...this.#latest.values()].filter(({ atMs, kind }) => nowMs - atMs < shownMsOf(kind));
-  }
-
-  heardMs(from: string, to: string): number {
-    return this.#heardMs.get(`${from} ${to}`) ?? 0;
   }
 
   #kindsIn(bytes: Uint8Array, from: SimNode, to: SimNode): SignalKind[] {

@@ -68,7 +68,8 @@ export class Writer {
     return [...addresses].map((address) => ({
       address,
       isUp:
-        this.#working.has(address) && (this.#links.get(address)?.pendingCount ?? 0) < stalledWrites,
+        (this.failed === 0 || this.#working.has(address)) &&
+        (this.#links.get(address)?.pendingCount ?? 0) < stalledWrites,
     }));
   }
 

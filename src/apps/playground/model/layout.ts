@@ -51,7 +51,7 @@ export function layoutOf(
   const boxWidth = Math.min(boxWidthMax, (width - 6 * size.margin) / 3);
   const pitch = Math.min((width - boxWidth) / 2 - size.margin, 260);
   const boxes = new Map<string, Box>();
-  const rows = rowsOf(nodes);
+  const rows = rowsOf({ client, nodes });
   let y = size.margin + size.client + size.gap;
   for (const [at, row] of rows.entries()) {
     const height = row[0].role === 'sentinel' ? size.sentinel : size.server;
@@ -67,13 +67,16 @@ export function layoutOf(
   return { boxes, height: nodes.length > 1 ? y + 4 : y - size.gap + size.margin };
 }
 
-function rowsOf(nodes: readonly NodePicture[]): NodePicture[][] {
+function rowsOf({ client, nodes }: Pick<Frame, 'client' | 'nodes'>): NodePicture[][] {
   const sentinels = nodes.filter(({ role }) => role === 'sentinel');
   const servers = nodes.filter(({ role }) => role !== 'sentinel');
   if (servers[0].shard === undefined)
     return sentinels.length > 0 ? [servers, sentinels] : [servers];
-  const rank = ({ role, state }: NodePicture): number =>
-    role === 'primary' ? (state === 'running' ? 0 : 1) : 2;
+  // An arrow from the client to the second row would pass through the first.
+  const rank = ({ name, role, state }: NodePicture): number => {
+    if (client.targets.some((target) => target.name === name)) return 0;
+    return role === 'primary' ? (state === 'running' ? 1 : 2) : 3;
+  };
   const sorted = servers.toSorted((a, b) => Number(a.shard) - Number(b.shard) || rank(a) - rank(b));
   return [0, 1].map((row) => sorted.filter((_, i) => i % 2 === row));
 }

@@ -22,6 +22,14 @@ export function keptRun(name: RunName, link: string | null): KeptRun | undefined
   }
 }
 
+export function forgetRun(name: RunName, link: string | null): void {
+  try {
+    sessionStorage.removeItem(keyOf(name, link));
+  } catch {
+    // A disabled storage has kept nothing.
+  }
+}
+
 /** Stores the latest frame's run when the view or the page is left. */
 export function useKeeping(name: RunName, link: string | null, frame: Frame | undefined): void {
   const latest = useRef(frame);

@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { byteText } from '../../../common/base/byte-text.ts';
 import { splitWords } from '../../../common/base/words.ts';
 import { counted } from '../../../common/replies/units.ts';
+import { withEntry } from '../../console/model/transcript.ts';
 import { linkTo, textOf } from '../../console/view/hooks.ts';
 import { Failure } from '../../console/view/parts.tsx';
 import { CommandLine } from '../../console/view/prompt.tsx';
@@ -12,8 +13,6 @@ import type { Exchange } from '../model/messages.ts';
 import { examples } from '../model/samples.ts';
 import type { DatabaseState, OpenDatabase } from './database.ts';
 import { Transcript } from './transcript.tsx';
-
-const exchangesMax = 100;
 
 export interface Prompt {
   readonly exchanges: readonly Exchange[];
@@ -24,7 +23,7 @@ export interface Prompt {
 /** The frame holds this state, so that the replies stay while another view is open. */
 export function usePrompt(database: OpenDatabase | undefined): Prompt {
   const [exchanges, setExchanges] = useState<readonly Exchange[]>([]);
-  const count = useRef(0);
+  const sentTo = useRef({ database, count: 0 });
   // The server's queue is shorter than a paste may be, so each command waits for the one before.
   const latest = useRef<Promise<unknown>>(Promise.resolve());
   useEffect(() => () => database && setExchanges([]), [database]);
@@ -33,8 +32,9 @@ export function usePrompt(database: OpenDatabase | undefined): Prompt {
     if (words === undefined) throw new Error('Unbalanced quotes.');
     if (database === undefined) throw new Error('The server has not started yet.');
     if (words.length === 0) return;
-    const sent = { number: ++count.current, prompt: '', line, reply: undefined };
-    setExchanges((old) => [...old, sent].slice(-exchangesMax));
+    if (sentTo.current.database !== database) sentTo.current = { database, count: 0 };
+    const sent = { number: ++sentTo.current.count, prompt: '', line, reply: undefined };
+    setExchanges((old) => withEntry<Exchange>(old, sent));
     const help = helpFor(words);
     const replies = help
       ? Promise.resolve([help])
@@ -44,7 +44,8 @@ export function usePrompt(database: OpenDatabase | undefined): Prompt {
     const shown = replies
       .catch((error: unknown) => [{ error: byteText(textOf(error)) }])
       .then(([reply]) => {
-        setExchanges((old) => old.map((one) => (one === sent ? { ...sent, reply } : one)));
+        if (sentTo.current.database !== database) return;
+        setExchanges((old) => withEntry(old, { ...sent, reply }));
       });
     if (!help) latest.current = shown;
   };

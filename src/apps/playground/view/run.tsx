@@ -10,7 +10,7 @@ import { type Action, readRecording } from '../model/recording.ts';
 import { Counters, NodeControls, TimeControls } from './controls.tsx';
 import { Drawing, Legend } from './drawing.tsx';
 import { GuidePanel, manualLink } from './guide.tsx';
-import { keptRun, useKeeping } from './kept-run.ts';
+import { forgetRun, keptRun, useKeeping } from './kept-run.ts';
 import { CommandPanel, EventPanel } from './panels.tsx';
 import { WorkerLink } from './worker-link.ts';
 
@@ -39,6 +39,8 @@ export function RunView({ docs, link, name }: RunProps): VNode {
     attempt === 0 ? link : null,
     attempt,
   );
+  // The link must show its own run again, and not what the visitor had made of it.
+  useEffect(() => void (attempt > 0 && forgetRun(name, link)), [attempt]);
   const [selected, setSelected] = useState('node-1');
   const act = (...action: Action): void => request({ is: 'act', action });
   return (

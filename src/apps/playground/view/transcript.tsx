@@ -2,7 +2,8 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { errorOf } from '../../../common/replies/reply.ts';
-import { shownReply } from '../../console/view/prompt.tsx';
+import { omittedBefore } from '../../console/model/transcript.ts';
+import { Omitted, shownReply } from '../../console/view/prompt.tsx';
 import type { Exchange } from '../model/messages.ts';
 
 export interface TranscriptProps {
@@ -18,8 +19,9 @@ export function Transcript({ children, exchanges }: TranscriptProps): VNode {
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
     <div class="transcript" role="log" aria-label="Replies" tabIndex={0} ref={element}>
       <p class="quiet">{children}</p>
-      {exchanges.map(({ line, number, prompt, reply }) => (
+      {exchanges.map(({ line, number, prompt, reply }, i) => (
         <article key={number} class={line === '' ? 'message' : undefined}>
+          <Omitted count={omittedBefore(exchanges, i)} />
           <code>
             <span class="quiet">{line === '' ? prompt : `${prompt}›`}</span> {line}
           </code>

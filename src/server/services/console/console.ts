@@ -124,7 +124,7 @@ export class Console implements HttpRoutes {
     if (what === 'POST /api/login') this.#login(call);
     else if (what === 'POST /api/logout') {
       consoleLogin?.leave();
-      respond(200, {}, { 'Set-Cookie': `${this.#cookie}=; Path=/; Max-Age=0` });
+      respond(200, {}, { 'Set-Cookie': `${this.#cookieOf(request)}=; Path=/; Max-Age=0` });
     } else if (consoleLogin === undefined) {
       respond(401, {
         error: 'Not logged in',
@@ -201,19 +201,22 @@ export class Console implements HttpRoutes {
     respond(200, consoleLogin.watch.json(0));
   }
 
-  get #cookie(): string {
-    // Browsers share cookies between ports, so the cookie's name includes the port.
-    return `starling-${this.#host.config.integer('http-port')}`;
+  /** Browsers share cookies between ports, so the cookie's name includes the port. */
+  #cookieOf({ headers }: HttpHead): string {
+    const relayed = this.#isPrivate ? /\d*$/.exec(headers.get('host') ?? '')?.[0] : undefined;
+    return `starling-${relayed ?? this.#host.config.integer('http-port')}`;
   }
 
-  #loginOf({ headers }: HttpHead): ConsoleLogin | undefined {
-    const pairs = (headers.get('cookie') ?? '').split(/; */);
-    const own = pairs.find((pair) => pair.startsWith(`${this.#cookie}=`));
+  #loginOf(head: HttpHead): ConsoleLogin | undefined {
+    const pairs = (head.headers.get('cookie') ?? '').split(/; */);
+    const own = pairs.find((pair) => pair.startsWith(`${this.#cookieOf(head)}=`));
     return own === undefined ? undefined : this.consoleLogins.of(own.slice(own.indexOf('=') + 1));
   }
 
   #placeFor({ local }: HttpHead): NodeAddress {
-    return { host: local.kind === 'tcp' ? local.host : '', port: this.#host.ownPort() };
+    const port = this.#host.ownPort();
+    if (port === 0) return { host: this.#host.config.text('unixsocket'), port };
+    return { host: local.kind === 'tcp' ? local.host : '', port };
   }
 
   #login({ request, respond }: Call): void {
@@ -227,7 +230,8 @@ export class Console implements HttpRoutes {
     this.consoleLogins.login(credentials, { local, remote, isTls }, (result) => {
       if (result.is === 'in') {
         const secure = isTls ? '; Secure' : '';
-        const cookie = `${this.#cookie}=${result.secret}; Path=/; HttpOnly; SameSite=Strict`;
+        const name = this.#cookieOf(request);
+        const cookie = `${name}=${result.secret}; Path=/; HttpOnly; SameSite=Strict`;
         respond(200, { user: credentials.user }, { 'Set-Cookie': cookie + secure });
       } else if (result.is === 'refused') respond(401, { error: result.error });
       else {

@@ -64,6 +64,8 @@ export interface Subject {
   readonly journal: () => readonly ObservedEvent[];
 }
 
+/** The `host` of a server without a TCP port is the path of its socket. */
 export function endpointText({ host, port }: NodeAddress): string {
+  if (port === 0 && /^[/\\]/.test(host)) return host;
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
