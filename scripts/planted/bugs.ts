@@ -406,8 +406,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a replica is promoted although its primary refuses to hand over now',
     about: 'two operators at once, invariant I53',
     file: 'topologies/sentinel/handover.ts',
-    text: 'const { refusal } = primary;',
-    by: "const { refusal } = primary; if (refusal !== '') return { do: 'skipHandover', reason: refusal };",
+    text: 'if (!hasAnswered(primary)) return wait; const hasFailed',
+    by: "if (refusal !== '') return { do: 'skipHandover', reason: refusal }; if (!hasAnswered(primary)) return wait; const hasFailed",
     world: '--sentinels',
   },
   {

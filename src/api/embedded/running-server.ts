@@ -3,7 +3,7 @@ import type { WorkerOptions } from 'node:worker_threads';
 import { emptyContext, keepContext } from '../../host/in-process/contexts.ts';
 import { InProcessNetwork } from '../../host/in-process/network.ts';
 import { RunQueue } from '../../host/in-process/run-queue.ts';
-import { oldGenerationBytesMax } from '../../platforms/node/heap-statistics.ts';
+import { configuredOldBytes } from '../../platforms/node/heap-statistics.ts';
 import { held } from '../../platforms/node/held.ts';
 import { withoutNodeOptions } from '../../platforms/node/permissions.ts';
 import { backgroundTimer, monotonicMs, setImmediate } from '../../platforms/node/timers.ts';
@@ -119,7 +119,7 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
 
 /** Keeps the application's loaders, preloaded modules and standard streams out of the thread. */
 function isolation(): WorkerOptions {
-  const heapBytes = oldGenerationBytesMax();
+  const heapBytes = configuredOldBytes();
   return {
     name: 'starling',
     ...withoutNodeOptions(),

@@ -48,7 +48,7 @@ function bunBufferBytes(): number {
 }
 
 function bunLimitBytes(): number {
-  const configured = oldGenerationBytesMax();
+  const configured = configuredOldBytes();
   if (Number.isFinite(configured)) return configured;
   const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || totalmem());
   return Math.min(bunLimitBytesMax, memoryBytes / 2);
@@ -60,13 +60,29 @@ export function forgetHeapStatistics(): void {
 }
 
 /**
- * Returns the configured size of the old generation, or infinity if none is configured. V8's
- * `heap_size_limit` overstates the room for long-lived objects, because it includes the young
- * generation (192 MB on Node 24), which cannot hold such objects.
+ * Returns the size at which V8 ends the process. Its `heap_size_limit` also includes the young
+ * generation, which cannot hold long-lived objects. V8 does not report the limit of either part. It
+ * keeps the young one small unless an option or a worker's limits set one of the two.
  */
-export function oldGenerationBytesMax(): number {
-  const flags = [process.env.NODE_OPTIONS ?? '', ...process.execArgv].join(' ');
-  const last = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1);
-  const megabytes = Number(last?.[1]) || resourceLimits?.maxOldGenerationSizeMb;
+export function heapLimitBytes(): number {
+  const semiSpaceMb = flagMb('max-semi-space-size');
+  // The young generation has three such spaces, and some versions round them up.
+  const youngMb = 3 * 2 ** Math.ceil(Math.log2(semiSpaceMb));
+  const totalBytes = heapStatistics().heap_size_limit;
+  const configured = configuredOldBytes();
+  if (Number.isFinite(configured)) return Math.min(configured, totalBytes);
+  return Math.max(totalBytes - youngMb * mebibyte, totalBytes / 4);
+}
+
+/** Returns infinity if no size is configured for the old generation. */
+export function configuredOldBytes(): number {
+  const megabytes = flagMb('max-old-space-size') || resourceLimits?.maxOldGenerationSizeMb;
   return (megabytes || Number.POSITIVE_INFINITY) * mebibyte;
+}
+
+/** Returns 0 if the option is not set. */
+function flagMb(name: string): number {
+  const flags = [process.env.NODE_OPTIONS ?? '', ...process.execArgv].join(' ');
+  const found = flags.replaceAll('_', '-').matchAll(new RegExp(`--${name}=(\\d+)`, 'g'));
+  return Number([...found].at(-1)?.[1] ?? 0);
 }

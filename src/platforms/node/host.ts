@@ -27,7 +27,7 @@ import { collation } from './collation.ts';
 import { trimCHeap } from './direct/system.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { collectGarbage, suggestCollection } from './garbage-collector.ts';
-import { forgetHeapStatistics, heapStatistics, oldGenerationBytesMax } from './heap-statistics.ts';
+import { forgetHeapStatistics, heapLimitBytes, heapStatistics } from './heap-statistics.ts';
 import { currentTextOf, textOf } from './limits/kernel-text.ts';
 import { MemoryGauge } from './limits/memory-gauge.ts';
 import { quota } from './limits/quota.ts';
@@ -253,7 +253,7 @@ const fileBytes = recent(
 const processTimes = recent(() => timesOf('/proc/self/stat'));
 const mainThreadTimes = recent(() => timesOf(`/proc/self/task/${process.pid}/stat`));
 
-const oldBytesMax = oldGenerationBytesMax();
+const heapBytesMax = heapLimitBytes();
 
 /** A class, because V8 takes a slow path to create an object literal that has getters. */
 class ProcessMemory implements HostMemory {
@@ -261,7 +261,7 @@ class ProcessMemory implements HostMemory {
   readonly heapResidentBytes = this.#heap.total_physical_size;
   readonly bufferBytes = this.#heap.external_memory;
   readonly heapUsedBytes = this.#heap.used_heap_size;
-  readonly heapLimitBytes = Math.min(this.#heap.heap_size_limit, oldBytesMax);
+  readonly heapLimitBytes = heapBytesMax;
 
   /** A getter, because it reads /proc and few callers need it. */
   get rssBytes(): number {
@@ -338,8 +338,7 @@ export const memoryProbe: MemoryProbe = {
   },
   collect: (isUrgent) => (isUrgent ? freeBuffers() : freeBuffersRarely()),
   hasManyBuffers() {
-    const { bufferBytes = 0, heapLimitBytes } = memory();
-    return bufferBytes > heapLimitBytes;
+    return (memory().bufferBytes ?? 0) > heapBytesMax;
   },
 };
 

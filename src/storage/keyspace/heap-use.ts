@@ -18,11 +18,18 @@ export interface HeapUser {
   heapBytes: number;
 }
 
+/** A log that keeps what clients have sent, such as the slow log. */
+export interface HeapLog extends HeapUser {
+  dropOldest(): void;
+}
+
 /**
  * The estimated size of one item's map entries, set entries and small objects. The item's string is
  * counted separately. Measured values are 508 bytes for a subscription and 324 for a watched key.
  */
 const entryBytes = 512;
+/** A string that was cut or joined consists of several objects. */
+const stringBytes = 96;
 /** Scripts and the rows of queries grow fast, so they stop at this share of the heap. */
 const workShareMax = 0.75;
 /** Nothing is admitted beyond this share. */
@@ -31,6 +38,8 @@ const fullShare = 0.85;
 const lastShare = 0.95;
 /** State that the server can discard must leave most of the heap to commands. */
 const discardableShareMax = 0.25;
+/** All logs together, whatever lengths are configured. */
+const logShareMax = 1 / 8;
 /** The heap is measured each time that client state has grown by this share. */
 const clientStepShare = 1 / 64;
 /**
@@ -40,6 +49,11 @@ const clientStepShare = 1 / 64;
 const backoff = { failuresMin: 2, factor: 3 };
 const unmeasuredBytesMax = 256 * 1024;
 
+/** Estimates the size of a log entry with these strings. */
+export function logEntryBytes(texts: readonly string[]): number {
+  return texts.reduce((bytes, { length }) => bytes + stringBytes + length, entryBytes);
+}
+
 export class HeapUse {
   bytes = 0;
   limitBytes = Number.POSITIVE_INFINITY;
@@ -47,6 +61,7 @@ export class HeapUse {
   bytesMax = Number.POSITIVE_INFINITY;
   /** Frees the compiled code of scripts. Returns false if there is none to free. */
   dropCode = (): boolean => false;
+  readonly logs: HeapLog[] = [];
   #host: HeapHost | undefined;
   readonly #dropCache: (bytes: number) => boolean;
   /** The lowest value of `bytes` since the heap was last measured for it. */
@@ -105,6 +120,20 @@ export class HeapUse {
     this.#measuredClientBytes = this.bytes;
     if (this.#obtains(0, fullShare)) return this.bytesMax;
     return Math.min(this.bytesMax, Math.max(before, stepBytes));
+  }
+
+  /** Call it after a log has grown. The largest log gives up its oldest entries. */
+  trimLogs(): void {
+    for (;;) {
+      let bytes = 0;
+      let [largest] = this.logs;
+      for (const log of this.logs) {
+        bytes += log.heapBytes;
+        if (log.heapBytes > largest.heapBytes) largest = log;
+      }
+      if (bytes <= this.limitBytes * logShareMax) return;
+      largest.dropOldest();
+    }
   }
 
   #bytesBelow(share: number): number {

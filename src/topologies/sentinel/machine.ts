@@ -17,14 +17,18 @@ export interface SentinelMachine {
 export const notSaved = 'Failed to save config file. Check server logs.';
 
 export function saveAndReply({ reply }: Context, machine: SentinelMachine): void {
-  if (!machine.save()) fail(`ERR ${notSaved}`);
+  save(machine);
   reply.ok();
 }
 
 export function flushConfig({ reply }: Context, machine: SentinelMachine): void {
-  if (!machine.save()) fail(`ERR ${notSaved}`);
+  save(machine);
   if (machine.unsaved !== undefined) fail(`ERR ${machine.unsaved}`);
   reply.ok();
+}
+
+function save(machine: SentinelMachine): void {
+  if (!machine.save()) fail(`ERR ${notSaved}`);
 }
 
 /** Returns the primary named by argument 2, or throws an error reply. */

@@ -5,6 +5,7 @@
 
 import { asciiLower } from '../../../common/base/ascii.ts';
 import { latin1, latin1Bytes } from '../../../common/base/bytes.ts';
+import type { HeapUse } from '../../../storage/keyspace/heap-use.ts';
 import { joinRequest } from '../args.ts';
 import { clientLine } from '../client-line.ts';
 import type { Command } from '../command.ts';
@@ -35,7 +36,7 @@ export interface Denied {
 
 export class Acl implements UserDefaults {
   readonly users: Users;
-  readonly log = new AclLog();
+  readonly log: AclLog;
   /** Number of denials by reason. */
   readonly counts: Record<DenialReason, number> = {
     auth: 0,
@@ -57,7 +58,8 @@ export class Acl implements UserDefaults {
   readonly #registry: Registry;
   readonly #databases: DatabaseContext;
 
-  constructor(registry: Registry, config: Config) {
+  constructor(registry: Registry, config: Config, heap: HeapUse) {
+    this.log = new AclLog(heap);
     const hasBus = modeOf(config).hasClusterBus;
     const name = hasBus ? 'cluster-databases' : 'databases';
     this.#registry = registry;

@@ -54,6 +54,8 @@ const small = fc.integer({ min: 0, max: 2000 });
 const ownTexts: Readonly<Partial<Record<DirectiveName, fc.Arbitrary<string>>>> = {
   bind: fc.subarray(['*', '-::*', '127.0.0.1', '::1']).map((binds) => binds.join(' ')),
   'cluster-announce-views': fc.constantFrom('', '10.0.0.0/8=db1:7000', '::/0=[::1] 1.2.3.4/32=a'),
+  'cluster-announce-ip': fc.constantFrom('', '10.0.0.1', '::1'),
+  'replica-announce-ip': fc.constantFrom('', '10.0.0.1', 'db1.example'),
   'bf-error-rate': fc.constantFrom('0.01', '0.125'),
   'ts-chunk-size-bytes': fc.constantFrom('48', '4096'),
   'ts-compaction-policy': fc.constantFrom('', 'max:1m:1h'),

@@ -2,6 +2,7 @@
  * A bounded log of recent commands that were slow, had a large request or had a large reply.
  * Entries keep a truncated copy of the request, with secrets redacted.
  */
+import { type HeapLog, type HeapUse, logEntryBytes } from '../../../storage/keyspace/heap-use.ts';
 import type { Args } from '../args.ts';
 import type { Session } from '../session.ts';
 
@@ -28,12 +29,19 @@ export interface CommandLogEntry {
   readonly name: string;
 }
 
-export class CommandLog {
+export class CommandLog implements HeapLog {
   limits = defaultLimits;
+  heapBytes = 0;
+  readonly #heap: HeapUse;
   /** Oldest first, with consecutive ids. */
   readonly #entries = new Map<number, CommandLogEntry>();
   #lengthMax = 0;
   #nextId = 0;
+
+  constructor(heap: HeapUse) {
+    this.#heap = heap;
+    heap.logs.push(this);
+  }
 
   get length(): number {
     return this.#entries.size;
@@ -47,7 +55,7 @@ export class CommandLog {
   add(session: Session, args: Args, value: number, nowMs: number): void {
     if (this.#lengthMax === 0) return;
     const id = this.#nextId++;
-    this.#entries.set(id, {
+    const entry = {
       id,
       atMs: nowMs,
       value,
@@ -55,8 +63,11 @@ export class CommandLog {
       // Commands of a script have no client of their own.
       address: session.isScript ? '' : session.carrier.remoteAddress,
       name: session.name,
-    });
+    };
+    this.#entries.set(id, entry);
+    this.heapBytes += bytesOf(entry);
     this.#trim();
+    this.#heap.trimLogs();
   }
 
   /** Returns the latest entries, newest first. */
@@ -72,14 +83,22 @@ export class CommandLog {
 
   reset(): void {
     this.#entries.clear();
+    this.heapBytes = 0;
+  }
+
+  dropOldest(): void {
+    const id = this.#nextId - this.#entries.size;
+    this.heapBytes -= bytesOf(this.#entries.get(id) as CommandLogEntry);
+    this.#entries.delete(id);
   }
 
   #trim(): void {
-    for (const id of this.#entries.keys()) {
-      if (this.#entries.size <= this.#lengthMax) return;
-      this.#entries.delete(id);
-    }
+    while (this.#entries.size > this.#lengthMax) this.dropOldest();
   }
+}
+
+function bytesOf({ name, words }: CommandLogEntry): number {
+  return logEntryBytes(words) + name.length;
 }
 
 /** Returns the request's arguments, truncated and redacted. */

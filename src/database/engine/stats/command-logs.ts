@@ -11,9 +11,9 @@ import { BlockerLog } from './blocker-log.ts';
 import { CommandLog } from './command-log.ts';
 
 export class CommandLogs {
-  readonly slow = new CommandLog();
-  readonly largeRequests = new CommandLog();
-  readonly largeReplies = new CommandLog();
+  readonly slow: CommandLog;
+  readonly largeRequests: CommandLog;
+  readonly largeReplies: CommandLog;
   readonly blockers = new BlockerLog();
   slowUs = 0;
   requestBytes = 0;
@@ -22,6 +22,10 @@ export class CommandLogs {
 
   constructor(config: Config, context: Context) {
     this.#context = context;
+    const { heapUse } = context.engine;
+    this.slow = new CommandLog(heapUse);
+    this.largeRequests = new CommandLog(heapUse);
+    this.largeReplies = new CommandLog(heapUse);
     config.watch(
       [
         'slowlog-max-len',

@@ -22,6 +22,8 @@ export const replyBytesBase = 64 * 1024 * 1024;
 export const replyBytesPerByte = 32;
 /** The maximum nesting depth of filters and parentheses in a path. */
 export const pathNestingMax = 64;
+/** The heap that a compiled path takes if each of its names has one character. */
+export const compiledPathBytesPerByte = 192;
 /**
  * The maximum number of path matches that a command keeps in memory. The arrays and objects that
  * enclose the matches count towards this limit too. JSON.GET and JSON.MGET keep no matches when
@@ -66,5 +68,6 @@ export const limitErrors = {
   matchedBytes: 'ERR JSONPath matches more than 1 GiB of JSON',
   repeats: `ERR JSONPath matches the same value more than ${repeatsMax} times`,
   steps: 'ERR JSONPath is too expensive to evaluate on this document',
+  heap: 'ERR the JavaScript heap has no room for the path (raise --max-old-space-size)',
   pattern: `ERR regular expression in JSONPath is longer than ${patternBytesMax} bytes`,
 } as const;

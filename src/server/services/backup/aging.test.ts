@@ -30,7 +30,7 @@ test('a listing holds only the first and the last change files', () => {
   const files = year.map((file) => ({ name: changesName(file), sizeBytes: 1 }));
   const { target } = siteOf({ scan: (_directory, { visit }, done) => visit(files, done) });
   const listed: unknown[] = [];
-  listSome(target, { after: '' }, (found) => {
+  listSome({ store: target.store, directory: target.directory }, { after: '' }, (found) => {
     assert(!(found instanceof Failure));
     listed.push(...found);
   });

@@ -14,7 +14,7 @@ import { jsonTag } from '../tag.ts';
 import { chars } from '../text.ts';
 import { reusedBytes, TextBuffer } from '../text-buffer.ts';
 import { formatErrors, type ReplyFormat, replyFormat, replyFormatted } from './replies.ts';
-import { jsonErrors, pathAt, readRoot, storeOf } from './support.ts';
+import { jsonErrors, pathAt, readRoot, requirePathHeap, storeOf } from './support.ts';
 
 interface GetOptions extends Spacing {
   readonly paths: string[];
@@ -60,7 +60,8 @@ function isOptionLike({ args }: Context, index: number): boolean {
   return (args.bytes[args.start(index)] | 0x20) >= 0x61;
 }
 
-function getOptions({ args, reply }: Context): GetOptions {
+function getOptions(ctx: Context): GetOptions {
+  const { args, reply } = ctx;
   const options: GetOptions = { paths: [], format: 'text', indent: '', newline: '', space: '' };
   const valueAt = (i: number) => (i < args.count ? args.text(i) : fail(wrongArity('json.get')));
   for (let i = 2; i < args.count; i++) {
@@ -74,6 +75,7 @@ function getOptions({ args, reply }: Context): GetOptions {
     } else if (!args.is(i, 'noescape')) options.paths.push(args.text(i));
   }
   if (options.paths.length === 0) options.paths.push('.');
+  requirePathHeap(ctx, args.end(args.count - 1) - args.start(2));
   return options;
 }
 

@@ -11,7 +11,7 @@ import { PayloadWriter } from '../../../persistence/rdb/payload.ts';
 import { checkAccess } from '../../key-access.ts';
 import { isNumeric } from '../comparison.ts';
 import type { JsonEditor } from '../editor.ts';
-import { documentBytesMax, limitErrors } from '../limits.ts';
+import { compiledPathBytesPerByte, documentBytesMax, limitErrors } from '../limits.ts';
 import type { JsonNode } from '../node.ts';
 import type { ParsedText } from '../parser.ts';
 import { compilePath, type JsonPath } from '../path.ts';
@@ -99,10 +99,19 @@ export function shownTargetsOf(ctx: Context, path: JsonPath): Targets {
  * Returns the path at argument `index`. If that argument is absent, returns `.`, the root in the
  * legacy path syntax (paths without a leading `$`).
  */
-export function pathAt({ args }: Context, index: number): JsonPath {
+export function pathAt(ctx: Context, index: number): JsonPath {
+  const { args } = ctx;
   if (index >= args.count) return legacyRoot;
   if (args.length(index) === 1 && args.bytes[args.start(index)] === 0x24) return root;
-  return compilePath(args.text(index));
+  const text = args.text(index);
+  requirePathHeap(ctx, text.length);
+  return compilePath(text);
+}
+
+/** Call it before compiling paths of this total length. A primary's commands are never refused. */
+export function requirePathHeap({ engine, session }: Context, length: number): void {
+  if (session.repeats || engine.heapUse.admits(length * compiledPathBytesPerByte)) return;
+  fail(limitErrors.heap);
 }
 
 /** Parses argument `index` as JSON. The result is valid until the parser is used again. */

@@ -2,7 +2,9 @@
  * Fills a row of an aggregation with values from a document in the local index. A column describes
  * one such value and its position in the row.
  */
+
 import { numberOf, type Row, type Value, valueBytes } from '../expression/value.ts';
+import { checkPathLength } from '../index/json-source.ts';
 import type { IndexReader, StoredDocument } from '../index/reader.ts';
 import type { Budget } from './budget.ts';
 import { type Column, fixedSlots, type Plan } from './plan.ts';
@@ -79,6 +81,7 @@ function hashValue(document: StoredDocument, { field, kind, path }: Column): Val
  * boolean is converted to a number, and an array or object to JSON text.
  */
 function jsonValue(document: StoredDocument, { kind, path }: Column): Value | undefined {
+  checkPathLength(path.length);
   if (kind === 'json' || kind === 'many') {
     const texts = document.jsonTexts(path);
     if (texts.length === 0 || texts[0] === '[]') return undefined;

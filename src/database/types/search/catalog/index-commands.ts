@@ -7,11 +7,12 @@
 import { asciiUpper } from '../../../../common/base/ascii.ts';
 import type { Handler } from '../../../engine/command.ts';
 import type { Context } from '../../../engine/context.ts';
-import { requireFreeHeap } from '../../../engine/large-requests/heap-guard.ts';
+import { requireFreeHeap, requireHeapBytes } from '../../../engine/large-requests/heap-guard.ts';
 import { RequestBuilder } from '../../../engine/large-requests/request-builder.ts';
 import { fail, wrongArity } from '../../../engine/reply-error.ts';
 import { refuse, searchError } from '../errors.ts';
 import type { QueryContext } from '../execute/query-context.ts';
+import { checkPathLength } from '../index/json-source.ts';
 import { endId } from '../index/reader.ts';
 import type { SearchIndex } from '../index/search-index.ts';
 import { withFields } from '../schema/field-parser.ts';
@@ -82,7 +83,11 @@ function succeed(ctx: Context, name: string): void {
 function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0): void {
   if (session.repeats) return;
   requireFreeHeap(engine.heapUse, args.count);
+  for (let i = 2; i < args.count; i++) {
+    if (/^[$.]/.test(args.shown(i, 1))) checkPathLength(args.length(i));
+  }
   const addedBytes = args.end(args.count - 1) - args.start(1) + extraBytes;
+  requireHeapBytes(engine.heapUse, addedBytes);
   if (indexerOf(engine).catalog.textBytes + addedBytes > textMegabytesMax * 2 ** 20) {
     refuse(
       'LIMIT_OVER',

@@ -1,5 +1,6 @@
 /** Reads the values that FT.SEARCH returns and sorts by. */
 import { numberText } from '../expression/value.ts';
+import { checkPathLength } from '../index/json-source.ts';
 import type { IndexReader, StoredDocument } from '../index/reader.ts';
 import type { Field } from '../schema/definition.ts';
 import type { Deadline } from './deadline.ts';
@@ -41,6 +42,7 @@ export class FieldReader {
     const path = field?.path ?? source;
     if (!this.#isJson) return document.hashValue(path);
     if (!path.startsWith('$')) return undefined;
+    if (field === undefined) checkPathLength(path.length);
     this.#deadline.check();
     const texts = document.jsonTexts(path);
     if (texts.length === 0) return undefined;

@@ -6,6 +6,7 @@ import { fail, ReplyError } from '../../../engine/reply-error.ts';
 import { isStaticPath, type JsonPath } from '../../json/path.ts';
 import { compileJsonPath, type JsonValue, jsonTextOf, selectJson } from '../../json/reading.ts';
 import { jsonTag } from '../../json/tag.ts';
+import { refuse } from '../errors.ts';
 import { type JsonMatch, jsonObject } from './field-index.ts';
 
 /** The cache needs a limit because queries can name any path. It is emptied when it is full. */
@@ -14,6 +15,13 @@ const cachedPathBytesMax = 256;
 /** The most deeply nested value that a field accepts is an array of vectors, which has 2 levels. */
 const depthMax = 2;
 const elementsMax = 4_000_000;
+
+/** A path is compiled for each document, when the heap may have little room. */
+const pathBytesMax = 16 * 1024;
+
+export function checkPathLength(length: number): void {
+  if (length > pathBytesMax) refuse('LIMIT_OVER', 'A JSON path is limited to 16 KiB');
+}
 
 export function pathKind(text: string): 'invalid' | 'single' | 'multiple' {
   const path = compiled(text);
