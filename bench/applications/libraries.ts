@@ -26,12 +26,15 @@ import { zipf } from '../harness/mixes.ts';
 type RedlockExports = typeof import('./node_modules/redlock/dist/index.d.ts');
 const { default: Redlock }: RedlockExports = createRequire(import.meta.url)('redlock');
 
+/** A port of this machine, or the path of an embedded database's socket. */
+export type Address = number | string;
+
 export interface Library {
   readonly title: string;
   /** In each round. */
   readonly operations: number;
   /** With `isCluster`, the port is that of any node of a cluster. */
-  readonly open: (port: number, isCluster?: boolean) => Promise<Clients>;
+  readonly open: (at: Address, isCluster?: boolean) => Promise<Clients>;
   readonly needsOneServer?: boolean;
   /** True if each primary of a cluster gets only its share of the operations. */
   readonly spreadsKeys?: boolean;
@@ -59,21 +62,24 @@ export const libraries: Readonly<Record<string, Library>> = {
   streams: { title: 'Socket.IO over streams, per message', operations: 3000, open: streams },
 };
 
-const host = '127.0.0.1';
 const users = 5000;
 const jobsInFlight = 10;
 const retainedJobs = 1000;
 const payload = { user: 42, subject: 'Your order has shipped', text: 'x'.repeat(200) };
 const page = '<p>Some text of a page.</p>'.repeat(75);
 
-function ioredis(port: number, isCluster: boolean, options = {}): Redis | Cluster {
-  if (isCluster) return new Cluster([{ host, port }], { redisOptions: options });
-  return new Redis({ host, port, ...options });
+export function socketOf(at: Address): { host?: string; port?: number; path?: string } {
+  return typeof at === 'number' ? { host: '127.0.0.1', port: at } : { path: at };
+}
+
+function ioredis(at: Address, isCluster: boolean, options = {}): Redis | Cluster {
+  if (isCluster) return new Cluster([socketOf(at)], { redisOptions: options });
+  return new Redis({ ...socketOf(at), ...options });
 }
 
 /** Jobs have priorities, and the latest are retained. */
-async function bullMq(port: number, isCluster = false): Promise<Clients> {
-  const redis = ioredis(port, isCluster, { maxRetriesPerRequest: null });
+async function bullMq(at: Address, isCluster = false): Promise<Clients> {
+  const redis = ioredis(at, isCluster, { maxRetriesPerRequest: null });
   const name = isCluster ? '{mail}' : 'mail';
   const connection = createIORedisClient(redis as never);
   const queue = new Queue(name, { connection });
@@ -93,16 +99,16 @@ async function bullMq(port: number, isCluster = false): Promise<Clients> {
   };
 }
 
-async function bull(port: number, isCluster = false): Promise<Clients> {
+async function bull(at: Address, isCluster = false): Promise<Clients> {
   const clusters: Cluster[] = [];
   const connect = () =>
     clusters[
-      clusters.push(new Cluster([{ host, port }], { enableReadyCheck: false })) - 1
+      clusters.push(new Cluster([socketOf(at)], { enableReadyCheck: false })) - 1
     ] as never;
   // The hash tag selects the node that has run BullMQ, as the single server has.
   const options = isCluster
     ? { prefix: '{mail}', createClient: connect }
-    : { redis: { host, port } };
+    : { redis: socketOf(at) };
   const queue = new Bull('mail', options);
   const completed = new Arrivals();
   void queue.process(jobsInFlight, async () => 'sent');
@@ -119,7 +125,7 @@ async function bull(port: number, isCluster = false): Promise<Clients> {
 }
 
 /** Needs Debian's python3-celery and python3-redis. */
-async function celery(port: number): Promise<Clients> {
+async function celery(port: Address): Promise<Clients> {
   const path = new URL('../../../bench/applications/celery-tasks.py', import.meta.url);
   const [worker, producer] = ['worker', 'producer'].map((role) =>
     spawn('/usr/bin/python3', [fileURLToPath(path), `${port}`, role], {
@@ -141,8 +147,8 @@ async function celery(port: number): Promise<Clients> {
   return { run, close };
 }
 
-async function limiter(port: number, isCluster = false): Promise<Clients> {
-  const storeClient = ioredis(port, isCluster);
+async function limiter(at: Address, isCluster = false): Promise<Clients> {
+  const storeClient = ioredis(at, isCluster);
   const limits = new RateLimiterRedis({ storeClient, points: 1e9, duration: 60 });
   const user = zipf(users, randomSequence());
   return {
@@ -151,16 +157,16 @@ async function limiter(port: number, isCluster = false): Promise<Clients> {
   };
 }
 
-async function redlock(port: number, isCluster = false): Promise<Clients> {
-  const redis = ioredis(port, isCluster);
+async function redlock(at: Address, isCluster = false): Promise<Clients> {
+  const redis = ioredis(at, isCluster);
   const locks = new Redlock([redis]);
   const hold = async (i: number) => (await locks.acquire([`order:${i}`], 5000)).release();
   return { run: (count) => repeat(count, 4, hold), close: () => redis.disconnect() };
 }
 
 /** One view at a time: it loads the session, and then saves or touches it. */
-async function sessions(port: number, isCluster = false): Promise<Clients> {
-  const node = { socket: { host, port } };
+async function sessions(at: Address, isCluster = false): Promise<Clients> {
+  const node = { socket: socketOf(at) };
   const client = isCluster ? createCluster({ rootNodes: [node] }) : createClient(node);
   await client.connect();
   const store = new RedisStore({ client });
@@ -176,9 +182,9 @@ async function sessions(port: number, isCluster = false): Promise<Clients> {
 }
 
 /** A cache of pages, which are stored after a miss. */
-async function keyv(port: number, isCluster = false): Promise<Clients> {
-  const url = `redis://${host}:${port}`;
-  const store = new KeyvRedis(isCluster ? { rootNodes: [{ url }] } : url);
+async function keyv(at: Address, isCluster = false): Promise<Clients> {
+  const node = { socket: socketOf(at) };
+  const store = new KeyvRedis(isCluster ? { rootNodes: [node] } : node);
   const cache = new Keyv(store, { throwOnErrors: true });
   const path = zipf(10 * users, randomSequence());
   const lookUp = async (): Promise<void> => {
@@ -189,22 +195,22 @@ async function keyv(port: number, isCluster = false): Promise<Clients> {
   return { run: (lookups) => repeat(lookups, 4, lookUp), close: () => cache.disconnect() };
 }
 
-function pubSub(port: number, isCluster = false): Promise<Clients> {
-  return socketServers(port, isCluster, (connect) => pubSubAdapter(connect(), connect()) as never);
+function pubSub(at: Address, isCluster = false): Promise<Clients> {
+  return socketServers(at, isCluster, (connect) => pubSubAdapter(connect(), connect()) as never);
 }
 
-function streams(port: number, isCluster = false): Promise<Clients> {
-  return socketServers(port, isCluster, (connect) => streamsAdapter(connect()));
+function streams(at: Address, isCluster = false): Promise<Clients> {
+  return socketServers(at, isCluster, (connect) => streamsAdapter(connect()));
 }
 
 /** One of three Socket.IO servers sends a message, and the other two receive it. */
 async function socketServers(
-  port: number,
+  at: Address,
   isCluster: boolean,
   adapt: (connect: () => Redis | Cluster) => ReturnType<typeof streamsAdapter>,
 ): Promise<Clients> {
   const connections: (Redis | Cluster)[] = [];
-  const connect = () => connections[connections.push(ioredis(port, isCluster)) - 1];
+  const connect = () => connections[connections.push(ioredis(at, isCluster)) - 1];
   const servers = [0, 1, 2].map(() => new SocketServer({ adapter: adapt(connect) }));
   const received = new Arrivals();
   for (const server of servers) server.on('chat', received.add);
@@ -234,7 +240,7 @@ async function untilConnected(servers: readonly SocketServer[]): Promise<void> {
 }
 
 /** Performs `count` operations, `inFlight` at a time. */
-async function repeat(
+export async function repeat(
   count: number,
   inFlight: number,
   operation: (i: number) => Promise<unknown>,
