@@ -1,7 +1,7 @@
 /** Suggests the option that the user probably meant when an option is unknown. */
 import { likelyName } from '../common/base/likely-name.ts';
 
-interface Row {
+export interface Row {
   readonly names: readonly string[];
   /** The placeholder for the option's value in the help text. */
   readonly value?: string | undefined;

@@ -1,9 +1,9 @@
 /** Parses the command line of `starling-backup`. All values hold one character per byte. */
-import { splitOption } from '../../database/engine/config/split-args.ts';
 import { isChangeId } from '../../server/services/backup/change-search.ts';
+import { UsageError } from '../cli/usage-error.ts';
 import { refusal } from '../client/refusal.ts';
-import { checkedTlsRows, defaultTlsOptions, type TlsOptions } from '../client/tls-options.ts';
-import { optionHint } from '../option-hint.ts';
+import { checkedTlsRows, type TlsOptions } from '../client/tls-options.ts';
+import { type ParsedOptions, parseToolOptions } from '../parse-options.ts';
 
 const commands = ['run', 'now', 'list', 'changes', 'check', 'restore'] as const;
 type Command = (typeof commands)[number];
@@ -51,7 +51,7 @@ const intoOptions = [
   '--keep-expired',
   '--dry-run',
 ];
-/** `list` and `check` ignore some of these options, but accept them for compatibility. */
+/** `list` and `check` accept the options of a restore, and ignore those that they do not need. */
 const readOptions = [
   '--identity',
   '--json',
@@ -72,12 +72,6 @@ const optionsOf: Readonly<Record<Command, readonly string[]>> = {
 const defaultLimit = '20';
 const directivePattern =
   /^--(?:backup-(?!to$|name$)[a-z0-9-]+|rdb-[a-z]+-(?:check|limit)|http-port|http-bind|loglevel)$/;
-
-interface Words {
-  readonly operands: readonly string[];
-  readonly values: ReadonlyMap<string, readonly string[]>;
-  readonly tls: TlsOptions;
-}
 
 /** Throws a Failure for a command line that is not valid. */
 export function parseOptions([first, ...args]: readonly string[]): Options {
@@ -119,45 +113,36 @@ export function parseOptions([first, ...args]: readonly string[]): Options {
   };
 }
 
-function splitWords(command: Command, args: readonly string[]): Words {
-  const operands: string[] = [];
-  const values = new Map<string, string[]>();
-  const tls = defaultTlsOptions();
-  for (let i = 0; i < args.length; i++) {
-    const [word, attached] = splitOption(args[i]);
-    if (!word.startsWith('--')) {
-      operands.push(word);
+function splitWords(command: Command, args: readonly string[]): ParsedOptions {
+  const given = command === 'run' ? args.map((word) => word.split('=', 1)[0]) : [];
+  const rows = [...optionsOf[command], ...given.filter((name) => directivePattern.test(name))].map(
+    (name) => ({ names: [name], value: switches.includes(name) ? undefined : 'value' }),
+  );
+  let parsed: ParsedOptions;
+  try {
+    parsed = parseToolOptions(args, rows);
+  } catch (error) {
+    throw error instanceof UsageError ? misuse(error.message) : error;
+  }
+  const { tls, values } = parsed;
+  // An unset shell variable, as in `--to "$TIME"`, would silently select the latest data.
+  for (const { names, value } of [...rows, ...checkedTlsRows]) {
+    if (value === undefined || names[0] === '--only' || !values.get(names[0])?.includes(''))
       continue;
-    }
-    const row = checkedTlsRows.find(({ names }) => names.includes(word));
-    const isDirective = command === 'run' && directivePattern.test(word);
-    if (row === undefined && !isDirective && !optionsOf[command].includes(word)) {
-      const known = [...optionsOf[command].map((name) => ({ names: [name] })), ...checkedTlsRows];
-      throw misuse(`Unknown option ${word} for ${command}${optionHint(word, known)}`);
-    }
-    const isSwitch = row === undefined ? switches.includes(word) : row.value === undefined;
-    if (isSwitch && attached !== undefined) throw misuse(`Option ${word} takes no value`);
-    const value = isSwitch ? 'yes' : (attached ?? args[++i]);
-    // Reject empty values. Otherwise an unset shell variable, as in `--to "$TIME"`, would silently
-    // select the latest data. Only a key name may be empty.
-    if (value === undefined || (value === '' && word !== '--only')) {
-      throw misuse(`Option ${word} requires a value`);
-    }
-    row?.apply({ tls }, value);
-    values.set(word, [...(values.get(word) ?? []), value]);
+    throw misuse(`Option ${names[0]} requires a value.`);
   }
   if (tls.key !== '' && tls.certificate === '') {
     throw misuse(
       '--key is the private key for TLS and requires --cert. To restore one key, use --only',
     );
   }
-  return { operands, values, tls };
+  return parsed;
 }
 
 function checkOperands(
   command: Command,
   operands: readonly string[],
-  values: Words['values'],
+  values: ParsedOptions['values'],
 ): void {
   const isInto = values.has('--into');
   const count = { run: 0, now: 1, list: 1, changes: 1, check: 1, restore: isInto ? 1 : 2 }[command];

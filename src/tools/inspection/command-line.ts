@@ -6,7 +6,6 @@
 
 import { byteText } from '../../common/base/byte-text.ts';
 import { Failure } from '../../common/platform/failure.ts';
-import { splitOption } from '../../database/engine/config/split-args.ts';
 import { cliVariable } from '../cli/exact-words.ts';
 import { Exit, print, printError } from '../cli/output.ts';
 import { answersQuestion } from '../cli/usage.ts';
@@ -14,8 +13,8 @@ import { UsageError } from '../cli/usage-error.ts';
 import { addressText } from '../client/address.ts';
 import { type Defaults, parseEndpoint } from '../client/endpoint.ts';
 import type { Login } from '../client/login.ts';
-import { checkedTlsRows, defaultTlsOptions } from '../client/tls-options.ts';
-import { optionHint } from '../option-hint.ts';
+import { checkedTlsRows } from '../client/tls-options.ts';
+import { parseToolOptions } from '../parse-options.ts';
 
 export interface OptionRow {
   readonly names: readonly string[];
@@ -63,7 +62,6 @@ export const addressRows: readonly OptionRow[] = [
 const commonRows: readonly OptionRow[] = [
   { names: ['--json'], help: 'Print the result as JSON.' },
   { names: ['--user'], value: 'name', help: 'ACL user, if the URL names none.' },
-  ...checkedTlsRows,
 ];
 
 /** Returns the exit code. The arguments hold one character per byte. */
@@ -99,7 +97,7 @@ function printable(line: string): string {
 }
 
 function usageOf({ description, name, passwords, rows }: Inspection): string {
-  const options = [...rows, ...commonRows].map(
+  const options = [...rows, ...commonRows, ...checkedTlsRows].map(
     ({ help, names, value }) => `  ${`${names[0]} ${value ? `<${value}>` : ''}`.padEnd(27)}${help}`,
   );
   return `Usage: starling ${name}${' URL'.repeat(passwords.length)} [OPTIONS]
@@ -117,29 +115,7 @@ Exit codes: 0 nothing found, 1 something found, 2 error, 3 nothing found but not
 }
 
 function parse({ passwords, rows: own }: Inspection, args: readonly string[]): CommandLine {
-  const rows = [...own, ...commonRows];
-  const options = new Map<string, string[]>();
-  const urls: string[] = [];
-  const tls = defaultTlsOptions();
-  for (let at = 0; at < args.length; at++) {
-    const [word, attached] = splitOption(args[at]);
-    if (!word.startsWith('-')) {
-      urls.push(word);
-      continue;
-    }
-    const row = rows.find(({ names }) => names.includes(word));
-    if (row === undefined) {
-      throw new UsageError(
-        `Unknown option ${/^--[\w-]*|^-.?/.exec(word)}.${optionHint(word, rows)}`,
-      );
-    }
-    if (row.value === undefined && attached !== undefined)
-      throw new UsageError(`${word} takes no value.`);
-    const value = row.value === undefined ? '' : (attached ?? args.at(++at));
-    if (value === undefined) throw new UsageError(`${word} needs a value.`);
-    options.set(word, [...(options.get(word) ?? []), value]);
-    checkedTlsRows.find((one) => one === row)?.apply({ tls }, value);
-  }
+  const { operands: urls, tls, values: options } = parseToolOptions(args, [...own, ...commonRows]);
   urls.push(...urlsOf(options));
   if (urls.length !== passwords.length) {
     throw new UsageError(
