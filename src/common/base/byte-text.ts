@@ -15,12 +15,18 @@ declare const Buffer: {
   from(
     text: string,
     encoding: 'latin1' | 'utf8',
-  ): { toString(encoding: 'latin1' | 'utf8'): string };
+  ): Uint8Array & { toString(encoding: 'latin1' | 'utf8'): string };
 };
+declare const TextDecoder: new (encoding: string) => { decode(bytes: Uint8Array): string };
 
 /** The replacement character, for input that cannot be converted. */
 const replacement = '\ufffd';
 const nonAscii = /[^\0-\x7f]/;
+const byteOrderMarks = [
+  ['\xef\xbb\xbf', 'utf-8'],
+  ['\xff\xfe', 'utf-16le'],
+  ['\xfe\xff', 'utf-16be'],
+];
 
 /** The UTF-8 of a Unicode string, one character per byte. */
 export function byteText(unicode: string): string {
@@ -38,26 +44,26 @@ export function isUnicode(bytes: string): boolean {
   return !unicode.includes(replacement) || byteText(unicode) === bytes;
 }
 
-/**
- * Normalises a hand-edited text file. Removes a byte order mark, and converts the text to UTF-8 if
- * that mark indicates UTF-16. If the file has no line feed, replaces carriage returns with line
- * feeds.
- */
-export function fileLines(bytes: string): string {
-  let text = bytes;
-  if (bytes.startsWith('\xef\xbb\xbf')) text = bytes.slice(3);
-  else if (bytes.startsWith('\xff\xfe')) text = byteText(utf16(bytes, 0));
-  else if (bytes.startsWith('\xfe\xff')) text = byteText(utf16(bytes, 1));
-  return text.includes('\n') ? text : text.replaceAll('\r', '\n');
+/** Returns the encoding that a byte order mark at the start of the bytes names. */
+export function markedEncoding(bytes: string): string | undefined {
+  return byteOrderMarks.find(([mark]) => bytes.startsWith(mark))?.[1];
 }
 
-/** Decodes UTF-16 after the byte order mark. `low` is the index of the low byte in each pair. */
-function utf16(bytes: string, low: 0 | 1): string {
-  let text = '';
-  for (let at = 2; at + 1 < bytes.length; at += 2) {
-    text += String.fromCharCode(bytes.charCodeAt(at + low) | (bytes.charCodeAt(at + 1 - low) << 8));
-  }
-  return text;
+/**
+ * Decodes a text file that a user wrote, into UTF-8 without a byte order mark. Only UTF-16 is
+ * converted, because a password or a key need not be valid UTF-8.
+ */
+export function fileText(bytes: string): string {
+  const encoding = markedEncoding(bytes);
+  if (encoding === undefined) return bytes;
+  if (encoding === 'utf-8') return bytes.slice(3);
+  return byteText(new TextDecoder(encoding).decode(Buffer.from(bytes, 'latin1')));
+}
+
+/** Like `fileText`. If the file has no line feed, its carriage returns end its lines. */
+export function fileLines(bytes: string): string {
+  const text = fileText(bytes);
+  return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The UTC calendar, for the layers that must not use `Date` because it can read the clock and the
- * time zone. Nothing here does either. Days and milliseconds are counted from 1970-01-01.
+ * The UTC calendar, for the layers that must not use `Date` directly, because it can read the clock
+ * and the time zone. Nothing here does either. Days and milliseconds are counted from 1970-01-01.
  */
 export const dayMs = 86_400_000;
 

@@ -229,7 +229,7 @@ describe('starling-cli', { concurrency: 4 }, () => {
   test('--eval sends the script with its keys and arguments', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'starling-eval-'));
     const file = join(directory, 'script.lua');
-    writeFileSync(file, 'return 1');
+    writeFileSync(file, '\ufeffreturn 1', 'utf16le');
     const { out } = await run(['--eval', file, 'k1', 'k2', ',', 'a1', ',']);
     rmSync(directory, { recursive: true });
     assert.equal(out, 'return 1|2|k1|k2|a1|,\n');
@@ -307,6 +307,11 @@ describe('starling-cli', { concurrency: 4 }, () => {
     const failed = await run(['--pipe'], { input: `${command}*1\r\n$4\r\nnope\r\n` });
     assert.match(failed.out, /errors: 1, replies: 2\n$/);
     assert.deepEqual([failed.err, failed.code], ["ERR unknown command 'nope'\n", 1]);
+    const marked = await run(['--pipe'], { input: `\xef\xbb\xbf${command}` });
+    assert.match(
+      `${marked.code} ${marked.err}`,
+      /^1 The input begins with a UTF-8 byte order mark/,
+    );
     const cut = await run(['--pipe'], { input: '*1\r\n$6\r\nhangup\r\n' });
     assert.deepEqual([cut.err, cut.code], ['Error reading replies from server\n', 1]);
   });

@@ -6,7 +6,9 @@
  *   cat file | starling-cli -X tag …      standard input replaces the argument `tag`
  *   starling-cli --eval file k1 k2 , a1   EVAL script 2 k1 k2 a1
  */
+
 import { readFileSync } from 'node:fs';
+import { fileText } from '../../common/base/byte-text.ts';
 import { unquoteWord } from '../../common/base/words.ts';
 import { messageOf } from '../failure.ts';
 import { issueCommand, readReply } from './command.ts';
@@ -63,7 +65,7 @@ function readStdin(): string {
 
 export function readScript(file: string): string {
   try {
-    return readFileSync(fileName(file), 'latin1');
+    return fileText(readFileSync(fileName(file), 'latin1'));
   } catch (error) {
     printError(`Can't open file '${file}': ${messageOf(error)}`);
     throw new Exit(1);

@@ -13,6 +13,16 @@ test('lines are returned byte for byte however they arrive, even an unterminated
   assert.deepEqual(read, ['one', '', 'two \xff\r', 'last', undefined, undefined]);
 });
 
+test('a byte order mark selects the encoding', async () => {
+  const text = '\ufeffSET a é\r\nGET a';
+  const wide = Buffer.from(text, 'utf16le');
+  for (const bytes of [Buffer.from(text), wide, Buffer.from(wide).swap16()]) {
+    const lines = new PipedLines(new PassThrough().end(bytes), false);
+    const read = [await lines.next(''), await lines.next(''), await lines.next('')];
+    assert.deepEqual(read, ['SET a \xc3\xa9\r', 'GET a', undefined]);
+  }
+});
+
 test('the start of input is detected without consuming it, also by several waiters', async () => {
   const input = new PassThrough();
   const lines = new PipedLines(input, false);

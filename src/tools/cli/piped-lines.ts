@@ -3,6 +3,7 @@
  * has no newline. This reader is also used for dumb terminals, in which case it prints the prompt.
  */
 import type { Readable } from 'node:stream';
+import { fileText, markedEncoding } from '../../common/base/byte-text.ts';
 import type { LineSource } from './line-source.ts';
 import { print } from './output.ts';
 
@@ -15,6 +16,9 @@ export class PipedLines implements LineSource {
   /** The pieces of the incomplete current line. */
   #pieces: Buffer[] = [];
   #ended = false;
+  #isAtStart = true;
+  /** UTF-16 is decoded as a whole, so until its end it counts as one incomplete line. */
+  #isWide = false;
   /** The read in progress, shared by all callers that need more input. */
   #filling: Promise<void> | undefined;
 
@@ -60,7 +64,14 @@ export class PipedLines implements LineSource {
   }
 
   #split(chunk: Buffer): void {
-    let start = 0;
+    const encoding = this.#isAtStart ? markedEncoding(chunk.toString('latin1', 0, 3)) : undefined;
+    this.#isAtStart = false;
+    this.#isWide ||= encoding?.startsWith('utf-16') === true;
+    if (this.#isWide) {
+      this.#pieces.push(chunk);
+      return;
+    }
+    let start = encoding === undefined ? 0 : 3;
     for (let end = chunk.indexOf(newline); end >= 0; end = chunk.indexOf(newline, start)) {
       this.#pieces.push(chunk.subarray(start, end));
       this.#lines.push(Buffer.concat(this.#pieces).toString('latin1'));
@@ -73,6 +84,8 @@ export class PipedLines implements LineSource {
   #finish(): void {
     this.#ended = true;
     const last = Buffer.concat(this.#pieces).toString('latin1');
-    if (last !== '') this.#lines.push(last);
+    for (const line of this.#isWide ? fileText(last).split('\n') : [last]) {
+      if (line !== '') this.#lines.push(line);
+    }
   }
 }

@@ -1,5 +1,7 @@
 /** Preferences that the user sets with `:set`, at the prompt or in the preferences file. */
+
 import { readFileSync } from 'node:fs';
+import { fileLines } from '../../common/base/byte-text.ts';
 import { splitWords } from '../../common/base/words.ts';
 import { cliVariable, exactVariable } from './exact-words.ts';
 import { print } from './output.ts';
@@ -53,7 +55,7 @@ export function dotFile(variable: 'HISTFILE' | 'RCFILE', name: string): string |
 
 function readText(file: string): string {
   try {
-    return readFileSync(fileName(file), 'latin1');
+    return fileLines(readFileSync(fileName(file), 'latin1'));
   } catch {
     return '';
   }

@@ -9,6 +9,7 @@
  * example as incomplete and wait for more input. This check is stricter: it requires the exact
  * bytes that a server writes.
  */
+import { markedEncoding } from '../../../common/base/byte-text.ts';
 
 const star = 42;
 const hash = 35;
@@ -71,7 +72,7 @@ function readHeader(
 export function likelyCause(bytes: Uint8Array, at: number, end: number): string | undefined {
   let text = '';
   for (let i = at; i < Math.min(end, at + digitsMax); i++) text += String.fromCharCode(bytes[i]);
-  if (/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/.test(text)) {
+  if (markedEncoding(text) !== undefined) {
     return 'The file starts with a byte-order mark. It may have been saved by a text editor.';
   }
   // Require two altered lines, because a single one could be just a corrupt byte.

@@ -13,6 +13,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { markedEncoding } from '../../../common/base/byte-text.ts';
 import { latin1, latin1Bytes } from '../../../common/base/bytes.ts';
 import { ConnectionLost } from '../../client/connection.ts';
 import { replyText } from '../format.ts';
@@ -26,6 +27,17 @@ export async function runPipe(session: Session): Promise<number> {
   await Promise.all([pipe.feed(process.stdin), pipe.readReplies()]);
   print(`errors: ${pipe.errors}, replies: ${pipe.replies}\n`);
   return pipe.errors > 0 ? 1 : 0;
+}
+
+/** Converting the input would change the lengths of its values. */
+function refuseText(start: Buffer): void {
+  const encoding = markedEncoding(start.toString('latin1', 0, 3));
+  if (encoding === undefined) return;
+  printError(
+    `The input begins with a ${encoding.toUpperCase()} byte order mark, but --pipe sends it ` +
+      'unchanged. Save it as UTF-8 without a mark, or omit --pipe if it has one command per line.',
+  );
+  throw new Exit(1);
 }
 
 class Pipe {
@@ -42,7 +54,12 @@ class Pipe {
   }
 
   async feed(input: Readable): Promise<void> {
-    for await (const chunk of input) await this.#session.connection?.write(chunk as Buffer);
+    let isFirst = true;
+    for await (const chunk of input as AsyncIterable<Buffer>) {
+      if (isFirst) refuseText(chunk);
+      isFirst = false;
+      await this.#session.connection?.write(chunk);
+    }
     this.#allSent = true;
     print('All data transferred. Waiting for the last reply...\n');
     const echo = `\r\n*2\r\n$4\r\nECHO\r\n$${sentinelBytes}\r\n${this.#sentinel}\r\n`;
