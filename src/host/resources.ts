@@ -122,12 +122,14 @@ export class Resources {
     };
   }
 
-  /** The synchronous methods of `Disk` and `File` end in `Now`. The others end with a callback. */
+  /** The synchronous methods of `Disk` and `File` end in `Now`. The others take a callback. */
   #guarded<Real extends object>(real: Real, names: readonly string[]): Real {
     const methods = names.map((name): [string, Method] => {
       const method = (Reflect.get(real, name) as Method).bind(real);
       const later: Method = (...args) =>
-        method(...args.slice(0, -1), this.#awaited(args.at(-1) as Method));
+        method(
+          ...args.map((one) => (typeof one === 'function' ? this.#awaited(one as Method) : one)),
+        );
       const call = name.endsWith('Now') ? method : later;
       return [name, (...args) => (this.#isOver ? failure('ECANCELED') : call(...args))];
     });

@@ -10,9 +10,10 @@ import { resolve } from 'node:path';
 import { refuse, refuseNames } from './files.ts';
 import { emulatePorts } from './sockets.ts';
 import { includeThreads } from './threads.ts';
+import { emulateTunneling } from './tunneling.ts';
 
 const { O_APPEND, O_RDWR, O_WRONLY } = fs.constants;
-const { existsSync, readdirSync, readFileSync, readlinkSync, statSync } = fs;
+const { existsSync, readdirSync, readFileSync, readlinkSync } = fs;
 
 function hasFlag(number: number, mask: number): boolean {
   const flags = /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${number}`, 'utf8'));
@@ -33,7 +34,9 @@ const absolute = (path: fs.PathLike): string => resolve(String(path));
 
 includeThreads();
 emulatePorts();
+emulateTunneling();
 
+const { statSync } = fs;
 // fs__stat_path reports 64 bits of the volume's serial number, and fs__stat_handle only 32.
 Reflect.set(fs, 'statSync', (path: fs.PathLike, options?: fs.StatSyncOptions) => {
   const stats = statSync(path, options);

@@ -12,7 +12,7 @@ import { shippedProgram } from '../../scripts/bundle.ts';
 import { startRaft, startServer } from '../../src/api/testkit/index.ts';
 import { until } from '../until.ts';
 import { open } from './embedded/application.ts';
-import { Client, scratchDirectory } from './program.ts';
+import { Client, scratchDirectory, startServer as startProgram } from './program.ts';
 
 const setCommand = '*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n';
 
@@ -36,6 +36,31 @@ test('a cluster node on a free port has the usual bus port', async (t) => {
 test('a Raft group takes a write', async (t) => {
   await using group = await startRaft();
   assert.equal(await (await Client.connect(t, group.port)).run('SET', 'a', '1'), 'OK');
+});
+
+test('files that are restored in place, with their record, count as restored', async (t) => {
+  const dir = scratchDirectory(t);
+  if (statSync(dir).birthtimeMs === 0) return t.skip('no creation times');
+  const args = ['--dir', dir, '--save', '3600 1', '--repl-diskless-sync-delay', '0'];
+  const run = async (): Promise<string | undefined> => {
+    const { port, program } = await startProgram(t, args);
+    const replica = await startProgram(t, ['--replicaof', '127.0.0.1', `${port}`]);
+    await replica.program.line('Finished with success');
+    const client = await Client.connect(t, port);
+    await client.run('INCR', 'runs');
+    const [, source] = /startup_data_source:(\w+)/.exec(await client.run('INFO')) ?? [];
+    await assert.rejects(client.run('SHUTDOWN'));
+    await program.end();
+    return source;
+  };
+  await run();
+  const record = join(dir, '.dump.rdb.own');
+  const backup = readFileSync(record, 'latin1');
+  assert.equal(await run(), 'own');
+  // Only the record's last lines identify the file that holds it.
+  const [own, old] = [readFileSync(record, 'latin1'), backup].map((it) => it.split(/^(?=id|cre)/m));
+  writeFileSync(record, [own[0], ...old.slice(1)].join(''));
+  assert.equal(await run(), 'other');
 });
 
 test('a torn AOF loads', async (t) => {

@@ -102,6 +102,7 @@ export class Calls {
   #state: 'none' | 'greeting' | 'ready' = 'none';
   /** The names of the commands whose replies the greeting still awaits. */
   #greeting: unknown[] = [];
+  #opening: Promise<void> | undefined;
   #failures = 0;
   #first: Pending | undefined;
   #last: Pending | undefined;
@@ -202,7 +203,8 @@ export class Calls {
 
   /** Opens the connection without waiting for a reply. The next call reports a failure. */
   async connect(): Promise<void> {
-    if (this.#state === 'none' && this.#closed === undefined) await this.#open();
+    if (this.#state === 'none' && this.#closed === undefined) this.#open();
+    await this.#opening;
   }
 
   /** While the process exits, sends the commands that wait for the greeting's reply. */
@@ -309,12 +311,12 @@ export class Calls {
     } else this.#last.next = pending;
     this.#last = pending;
     if (this.#state === 'ready') this.#stream?.write(pending.request);
-    else if (this.#state === 'none') void this.#open();
+    else if (this.#state === 'none') this.#open();
   }
 
-  #open(): Promise<void> {
+  #open(): void {
     this.#state = 'greeting';
-    return this.#connect(this.#failures).then(
+    this.#opening = this.#connect(this.#failures).then(
       (stream) => this.#greet(stream),
       (error: Error) => this.#lose(error),
     );
@@ -358,7 +360,7 @@ export class Calls {
     if (this.#state === 'greeting') this.#failures++;
     this.#disconnect();
     while (this.#first?.isInTransaction === true) this.#next()?.reject(new Error(aborted));
-    if (this.#first !== undefined) void this.#open();
+    if (this.#first !== undefined) this.#open();
     else if (this.#transaction !== 'none') this.#transaction = 'lost';
   }
 

@@ -116,7 +116,9 @@ function wrap(module: object, names: readonly string[]): void {
     const [options] = args;
     if (typeof options !== 'object' || options === null) return Reflect.apply(real, self, args);
     const isPlain = args.length === 1 && !(socketOpener in options);
-    const own = isPlain && pathRoutes.get(Reflect.get(options, 'path'))?.(afterPromiseJobs());
+    // ioredis keeps the slashes of `unix://`.
+    const path = String(Reflect.get(options, 'path')).replace(/^\/+/, '/');
+    const own = isPlain && pathRoutes.get(path)?.(afterPromiseJobs());
     if (own) {
       openNext = undefined;
       return own;

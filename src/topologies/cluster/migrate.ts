@@ -95,8 +95,6 @@ const retryMs = 20;
 const writtenError =
   'ERR A key was modified during the transfer, and remains on this server. ' +
   'Repeat MIGRATE with REPLACE';
-const demotedError =
-  'READONLY This server became a replica during the transfer, so the keys remain on its master';
 const late = new Set(['timed out waiting for a reply', 'connection timed out']);
 
 export function migrateFamily(migration: () => Migration): CommandDefinition[] {
@@ -309,9 +307,8 @@ class Move {
       return;
     }
     if (transfer !== undefined) engine.moving.end(transfer);
-    let kept: string | undefined;
-    if (transfer !== undefined && mayDeleteKeys === 'never') kept = demotedError;
-    else if (transfer !== undefined && !this.#removeArrived(transfer)) kept = writtenError;
+    const mayDelete = transfer !== undefined && mayDeleteKeys === 'yes';
+    const kept = mayDelete && !this.#removeArrived(transfer) ? writtenError : undefined;
     const isLost = this.#unanswered > 0;
     const lost = isLost ? lossError(cached) : undefined;
     const refused =

@@ -19,7 +19,9 @@ test("a server's URL gives the same methods, and survives a restart", async () =
   const client = await createClient(db.nodeRedis).connect();
   assert.deepEqual([await redis.incr('n'), await client.incr('n')], [2, 3]);
   await Promise.all([redis.quit(), client.close()]);
+  const lost = assert.rejects(db.call('BLPOP', 'none', 0), /may or may not have run/);
   await server.kill();
+  await lost;
   const waiting = db.call('INCR', 'n');
   await server.restart();
   assert.equal(await waiting, 4);

@@ -99,7 +99,7 @@ describe('the identity of a directory', { concurrency: 3 }, () => {
     await a.stop();
     a.empty();
     await a.start();
-    await logs(a, /founded a new cluster at the address of a shard/);
+    await logs(a, /is new, and has the address of a shard/);
     for (const one of [a, b]) assert.match(await one.run(`SET ${low} 2 NX`), /^-CLUSTERDOWN/);
     await b.replies(`SHARD REMOVE ${id} FORCE`, /^OK/);
     await a.stop();

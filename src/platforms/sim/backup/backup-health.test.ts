@@ -79,7 +79,7 @@ test('an unreachable destination is logged, and the backup gets older until it i
   group.bucket.isUnreachable = true;
   group.write(30);
   assert.deepEqual([group.field('health'), group.field('changes_status')], ['err', 'err']);
-  const why = 'Request to http://127.0.0.1:1 failed: Connection refused';
+  const why = 'Connection refused';
   assert.equal(group.field('error'), why);
   group.write(170);
   assert.equal(logged(machine, `Backup of changes failed: ${why}`), 1);
@@ -157,9 +157,12 @@ test('a snapshot that cannot be read back is uploaded once, and old ones are pru
   ]) {
     const keepOne = ['hourly', 'daily', 'monthly'].flatMap((one) => [`--backup-keep-${one}`, '0']);
     const group = new Group(...named, ...keepOne, '--backup-s3-storage-class', storageClass);
-    const old = 'one/2001-01-01T00-00-00.000Z-00000000-0-0.rdb';
-    group.bucket.files.set(old, new Uint8Array(1));
+    const hasRecord = (): boolean => group.bucket.files.size > 0;
     group.bucket.isArchive = true;
+    assert(group.primary.world.runUntil(hasRecord, 10_000_000));
+    const [, writer] = /_\d+_(\w{4})_/.exec([...group.bucket.files.keys()].join()) ?? [];
+    const old = `one/2001-01-01T00-00-00.000Z-${writer}0000-0-0.rdb`;
+    group.bucket.files.set(old, new Uint8Array(1));
     group.primary.advance(120_000);
     assert.equal(logged(group.primary.machine, 'Backup started'), 1);
     assert.deepEqual([group.snapshots, group.bucket.files.has(old)], [1, false]);

@@ -71,7 +71,7 @@ class Scenario {
 
   happen(mayFork: boolean): void {
     const site = this.#site;
-    const run = this.#running[this.#random.below(this.#running.length)];
+    const run = this.#running[this.#random.below(this.#running.length || 1)];
     const events: Record<string, () => void> = {
       restart: () => this.#add(this.#kill(run).start()),
       replacement: () => {

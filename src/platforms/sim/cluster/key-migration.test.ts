@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../../common/base/bytes.ts';
+import { keySlot } from '../../../common/base/crc16.ts';
 import { textOf } from '../answer.ts';
 import { serverPort } from '../simulation.ts';
 import { firstShardKey, isPrimary, TestCluster } from './testing.ts';
@@ -10,7 +11,7 @@ import { firstShardKey, isPrimary, TestCluster } from './testing.ts';
 function opened(replicasEach: number) {
   const cluster = new TestCluster(replicasEach);
   const [source, target] = cluster.members;
-  const slot = cluster.ask(source, 'CLUSTER', 'KEYSLOT', firstShardKey);
+  const slot = keySlot(latin1Bytes(firstShardKey), 0, firstShardKey.length);
   cluster.ask(source, 'SET', firstShardKey, 'v');
   cluster.ask(target, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', source.id ?? '');
   cluster.ask(source, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', target.id ?? '');
@@ -30,7 +31,7 @@ test('a primary that is replaced during MIGRATE does not report the key as moved
   cluster.until(() => isPrimary(replica));
   source.machine.resume();
   cluster.until(() => answer !== '');
-  assert.match(answer, /^READONLY/);
+  assert.match(answer, /^UNBLOCKED/);
   assert.equal(cluster.ask(replica, 'GET', firstShardKey), 'v');
 });
 

@@ -74,8 +74,9 @@ export class Access {
 
   /** Called when a user or role has been created or deleted; see (2). */
   #incarnate(name: string): SettingChange[] {
-    const { host } = this.#raft;
-    if (!name.startsWith(userPrefix)) return [];
+    const { host, state } = this.#raft;
+    // The users that a founder restores are in the group's first snapshot, without incarnations.
+    if (!name.startsWith(userPrefix) || state.group === '') return [];
     const user = host.engine.acl.users.get(subjectOf(name));
     if (user !== undefined) user.incarnation = this.#newMark();
     return [this.note([createdPrefix + subjectOf(name), user?.incarnation ?? tombstone])];

@@ -37,20 +37,22 @@ export interface FoundRecord extends Omit<OwnRecord, 'state'> {
   readonly end: RunEnd | undefined;
   /** The creation time that the record states for itself, if its file system had one. */
   readonly createdMs: number | undefined;
+  /** Its own file ID, on NTFS. */
+  readonly fileId: number | undefined;
 }
 
 export const recordBytesMax = 512;
 
 /** Release 0.4.0 wrote only the first three lines. */
 const pattern =
-  /^rdb (.*)\naof (.*)\nsentinel (\d+)\n(?:replicas (\d+)\nend (crash|saved|unsaved|nosave)\n(?:restored (.*)\n)?(?:primary ([\d.]+)\n)?created (\d+)\n)?$/;
+  /^rdb (.*)\naof (.*)\nsentinel (\d+)\n(?:replicas (\d+)\nend (crash|saved|unsaved|nosave)\n(?:restored (.*)\n)?(?:primary ([\d.]+)\n)?(?:id (\d+)\n)?created (\d+)\n)?$/;
 
 /** Returns what a start concludes if it finds the record in this state. */
 export function endOf(state: OwnRecord['state']): RunEnd {
   return state === 'running' || state === 'aof-failed' ? 'crash' : state;
 }
 
-/** Returns all lines but the last, which can be written only once the file exists. */
+/** Returns all lines but the last ones, which can be written only once the file exists. */
 export function formatOwnRecord(record: OwnRecord): string {
   const { aof = '', primaryVersion, rdb = '', replicas, restoredPosition, sentinels } = record;
   return (
@@ -61,15 +63,20 @@ export function formatOwnRecord(record: OwnRecord): string {
   );
 }
 
-export function formatLastLine(createdMs: number): string {
-  return `created ${createdMs}\n`;
+/**
+ * NTFS gives a recreated file its old creation time, so there the file's ID must tell them apart.
+ * Such an ID has a sequence number above its 48 low bits. Other systems may renumber their files.
+ */
+export function formatLastLines(createdMs: number, inode = 0): string {
+  return `${inode >= 2 ** 48 ? `id ${BigInt(inode)}\n` : ''}created ${createdMs}\n`;
 }
 
 /** Returns undefined if the text is invalid or incomplete. */
 export function parseOwnRecord(text: string): FoundRecord | undefined {
   const found = pattern.exec(text);
   if (found === null) return undefined;
-  const [, rdb, aof, sentinels, replicas = 0, end, restored, primaryVersion = '', created] = found;
+  const [, rdb, aof, sentinels, replicas = 0, end, restored, primaryVersion = ''] = found;
+  const [id, created] = found.slice(8);
   return {
     rdb: rdb || undefined,
     aof: aof || undefined,
@@ -79,5 +86,6 @@ export function parseOwnRecord(text: string): FoundRecord | undefined {
     restoredPosition: restored || undefined,
     primaryVersion,
     createdMs: Number(created) || undefined,
+    fileId: Number(id) || undefined,
   };
 }

@@ -8,7 +8,7 @@
 import { latin1Bytes } from '../../../common/base/bytes.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import type { FilesVersion } from './files-version.ts';
-import { endOf, formatLastLine, formatOwnRecord, type OwnRecord } from './own-record.ts';
+import { endOf, formatLastLines, formatOwnRecord, type OwnRecord } from './own-record.ts';
 import {
   createdMsOf,
   placeOf,
@@ -67,7 +67,8 @@ export class RecordFile {
     if (endOf(record.state) !== 'crash') disk.unlinkNow(path);
     const file = disk.openNow(path, 'write');
     if (file instanceof Failure) return;
-    const bytes = latin1Bytes(text + formatLastLine(createdMsOf(host, statOf(host, path))));
+    const stat = statOf(host, path);
+    const bytes = latin1Bytes(text + formatLastLines(createdMsOf(host, stat), stat?.inode));
     file.writeNow(bytes, 0, bytes.length);
     // After CONFIG SET dir or dbfilename, a restart may return to the previous record.
     const writtenMs = path === this.#surveyedPath ? this.#advanceTime(path) : 0;

@@ -18,7 +18,7 @@ export interface FilesVerdict {
   /** Undefined if no record that can be trusted says so. */
   readonly lastEnd: RunEnd | undefined;
   /** The part of the record that still applies. The new run begins with it. */
-  readonly inherited: Omit<FoundRecord, 'createdMs' | 'end'>;
+  readonly inherited: Omit<FoundRecord, 'createdMs' | 'end' | 'fileId'>;
 }
 
 /** What start-up has made of the files. */
@@ -68,7 +68,8 @@ export function judgeFiles(survey: Survey, { isDisproved = false } = {}): FilesV
     return allRestored(survey, record, 'this server has no record of writing them');
   }
   // A record that was restored together with the files would vouch for them.
-  if (record.createdMs !== undefined && record.createdMs !== survey.recordStat?.createdMs) {
+  const { createdMs, inode } = survey.recordStat ?? {};
+  if ((record.createdMs ?? createdMs) !== createdMs || (record.fileId ?? inode) !== inode) {
     return allRestored(survey, record, 'their directory has been copied, or moved to another disk');
   }
   const rdb = isRecorded(survey.rdb, record.rdb) ? survey.rdb.stamp : undefined;

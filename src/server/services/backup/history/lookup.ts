@@ -52,23 +52,25 @@ export function lookUpHistory(
         seenMs: server.engine.keyspace.nowMs,
       });
   };
-  history.list((unlisted) => {
+  const decide = (outline: readonly StoredFile[] | undefined): void => {
     const { records } = history;
     const known =
       (isUnchanged && former && records.originOf(former.id)) || recorded(server, records);
-    if (unlisted !== undefined) done(unlisted);
-    else if (announced !== undefined && records.originOf(announced))
+    const group = server.raft?.settings.backup.origin;
+    if (announced !== undefined && records.originOf(announced))
       done(records.originOf(announced) as Origin);
     else if (known !== undefined) answer(known);
-    else {
-      listOutline({ directory, store }, nowMs - recentMs, (outline) => {
-        const group = server.raft?.settings.backup.origin;
-        if (outline instanceof Failure) done(outline);
-        else if (group !== undefined) done(ofGroup(group, { records, outline, nowMs }));
-        else answer(ofServer(server, question, { records, outline, nowMs }));
-      });
-    }
-  });
+    else if (outline === undefined) {
+      listOutline({ directory, store }, nowMs - recentMs, (files) =>
+        files instanceof Failure ? done(files) : withRecords(files),
+      );
+    } else if (group !== undefined) done(ofGroup(group, { records, outline, nowMs }));
+    else answer(ofServer(server, question, { records, outline, nowMs }));
+  };
+  // A record precedes its server's files, so only a later listing of the records covers them all.
+  const withRecords = (outline?: readonly StoredFile[]): void =>
+    history.list((unlisted) => (unlisted === undefined ? decide(outline) : done(unlisted)));
+  withRecords();
 }
 
 interface Listing {
