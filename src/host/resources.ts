@@ -155,7 +155,7 @@ export class Resources {
     };
     const disk: Disk = {
       ...real,
-      open: (path, how, done) => real.open(path, how, (file) => done(opened(file))),
+      open: (path, how, done, mode) => real.open(path, how, (file) => done(opened(file)), mode),
       openNow: (path, how) => opened(real.openNow(path, how)),
     };
     return this.#guarded(disk, Object.keys(disk));

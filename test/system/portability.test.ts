@@ -41,15 +41,16 @@ test('a Raft group takes a write', async (t) => {
 test('files that are restored in place, with their record, count as restored', async (t) => {
   const dir = scratchDirectory(t);
   if (statSync(dir).birthtimeMs === 0) return t.skip('no creation times');
-  const args = ['--dir', dir, '--save', '3600 1', '--repl-diskless-sync-delay', '0'];
+  const args = ['--dir', dir, '--repl-diskless-sync-delay', '0'];
   const run = async (): Promise<string | undefined> => {
     const { port, program } = await startProgram(t, args);
     const replica = await startProgram(t, ['--replicaof', '127.0.0.1', `${port}`]);
     await replica.program.line('Finished with success');
     const client = await Client.connect(t, port);
     await client.run('INCR', 'runs');
+    await client.run('SAVE');
     const [, source] = /startup_data_source:(\w+)/.exec(await client.run('INFO')) ?? [];
-    await assert.rejects(client.run('SHUTDOWN'));
+    await assert.rejects(client.run('SHUTDOWN', 'SAVE'));
     await program.end();
     return source;
   };

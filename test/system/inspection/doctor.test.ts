@@ -539,8 +539,8 @@ test('what the user may not read is reported as not checked', async () => {
 });
 
 test('a user who may not try a write or run ACL DRYRUN gets no pass', async () => {
-  const user = 'user doctor on >secret ~* &* +@all -setrange -acl|dryrun;';
-  const site = watched(user, user, `${sentinel()} ${user}`);
+  const user = 'user doctor on >secret ~* &* +@all -acl|dryrun';
+  const site = watched(`${user} -setrange;`, `${user} -setrange;`, `${sentinel()} ${user};`);
   site.login = ['doctor', 'secret'];
   const { notChecked } = await site.doctor(1);
   const required = notChecked.filter(({ isOptional }) => !isOptional);

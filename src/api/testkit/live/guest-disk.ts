@@ -28,8 +28,10 @@ export class GuestDisk {
     this.#soon = soon;
     this.disk = {
       ...real,
-      open: (path, how, done) => {
-        real.open(path, how, (file) => done(file instanceof Failure ? file : this.#file(file)));
+      open: (path, how, done, mode) => {
+        const opened: Done<File> = (file) =>
+          done(file instanceof Failure ? file : this.#file(file));
+        real.open(path, how, opened, mode);
       },
       openNow: (path, how) => {
         const file = this.#openNow(real, path, how);

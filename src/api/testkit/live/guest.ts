@@ -11,6 +11,7 @@ import type { Host } from '../../../common/platform/host.ts';
 import type { Network } from '../../../common/platform/network.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import type { Threads } from '../../../common/platform/threads.ts';
+import { saveJob } from '../../../database/persistence/save-job.ts';
 import { guestPlatform } from '../../../host/guest.ts';
 import { Resources } from '../../../host/resources.ts';
 import { monotonicMs } from '../../../platforms/node/timers.ts';
@@ -48,7 +49,7 @@ export interface GuestOptions {
  * Background jobs that write files from their own threads. They fail while a full disk is
  * simulated.
  */
-const fileJobs: ReadonlySet<string> = new Set(['persistence/save-job']);
+const fileJobs: ReadonlySet<string> = new Set([saveJob.module]);
 
 /** Minimum interval between garbage collections. All guests share one heap. */
 const releasePauseMs = 1000;
