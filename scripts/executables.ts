@@ -71,7 +71,7 @@ const hereName = `${process.platform === 'win32' ? 'win' : process.platform}-${p
 const here = systems.find(({ name }) => name === hereName);
 
 const mainAsset = `
-  const { assetOf } = require('../node/standalone-executable.js');
+  const { assetOf } = require('../../platforms/node/standalone-executable.js');
   const { exportsOf, scriptOf } = require('./code-cache.js');
   const textOf = (name) => Buffer.from(assetOf(name)).latin1Slice();
   const cache = assetOf('main.cache');
