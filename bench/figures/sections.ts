@@ -295,7 +295,7 @@ first reply, in the second and later test files.`,
     id: 'embedded',
     title: 'Embedded',
     program: ['embedded'],
-    text: `A database from [\`open()\`](../operations/embedding.md), compared with Redis over
+    text: `A database from [\`open()\`](../embedding/README.md), compared with Redis over
 loopback. Both write an AOF with \`appendfsync everysec\`, and no process is pinned to a core. The
 delays are measured with 500,000 keys. There is no code cache on the first start with a Node.js
 version that did not build the package. SQLite is \`node:sqlite\` in WAL mode with

@@ -16,7 +16,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 const libraries = join(root, 'test/console/node_modules');
 const [viteConfig, sample, vitestConfig] = blocksFor(
   'test/browser/ioredis.test.ts',
-  'operations/browser.md',
+  'embedding/browser.md',
 );
 await bundleIfOld();
 

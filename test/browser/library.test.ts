@@ -24,7 +24,7 @@ import { smoke, smokeResults } from './smoke.ts';
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const [moduleSample, scriptSample, rdbSample, commandSample] = blocksFor(
   'test/browser/library.test.ts',
-  'operations/browser.md',
+  'embedding/browser.md',
 );
 await bundleIfOld();
 

@@ -25,7 +25,7 @@ const clients = [
 install(scratch, Object.fromEntries([...clients, 'vitest'].map((name) => [name, name])));
 
 const blocks = ['test/package/modules.test.ts', 'test/drop-in/modules.test.ts'].flatMap((path) =>
-  blocksFor(path, 'operations/modules.md'),
+  blocksFor(path, 'embedding/modules.md'),
 );
 const fromPage = (name: string): string =>
   blocks.find((block) => block.startsWith(`// ${name}\n`)) ?? assert.fail(`no block ${name}`);

@@ -10,7 +10,7 @@ import { scratch } from '../package/projects.ts';
 import { type Application, applications, probeModule, sharedFiles } from './applications.ts';
 import { Project, type WebServer } from './project.ts';
 
-const blocks = blocksFor('test/frameworks/frameworks.test.ts', 'operations/embedding.md');
+const blocks = blocksFor('test/frameworks/frameworks.test.ts', 'embedding/README.md');
 
 for (const [name, application] of Object.entries(applications)) {
   test(`${name}: the development server shares the database, and runs edited code`, async (t) => {

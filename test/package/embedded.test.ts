@@ -17,7 +17,7 @@ const [directory, programs] = await Promise.all([
 const bullmq = join('node_modules', 'bullmq');
 symlinkSync(join(root, bullmq), join(directory, bullmq), 'junction');
 
-const [example] = blocksFor('test/package/embedded.test.ts', 'operations/embedding.md');
+const [example] = blocksFor('test/package/embedded.test.ts', 'embedding/README.md');
 const [imports, body] = example.split('\n\n');
 const wrapped = `${imports}\n(async () => {\n${body}\n})();\n`;
 

@@ -17,7 +17,7 @@ const [directory, [current, newest]] = await Promise.all([
   packed().then((tarball) => project('modules', tarball)),
   nodes([26]),
 ]);
-const blocks = blocksFor('test/package/modules.test.ts', 'operations/modules.md');
+const blocks = blocksFor('test/package/modules.test.ts', 'embedding/modules.md');
 const write = (name: string, text: string): void => writeFileSync(join(directory, name), text);
 for (const block of blocks.filter((text) => text.startsWith('// '))) {
   write(block.slice('// '.length, block.indexOf('\n')), block);

@@ -59,6 +59,6 @@ for (const [name, program] of [
     const manifest = JSON.parse(installed('package.json'));
     assert.deepEqual([manifest.private, manifest.scripts], [undefined, undefined]);
     assert.ok(installed('README.md').includes(`from '${name}'`));
-    assert.doesNotMatch(installed('docs/operations/embedding.md'), /from 'starling\//);
+    assert.doesNotMatch(installed('docs/embedding/README.md'), /from 'starling\//);
   });
 }

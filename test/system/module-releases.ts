@@ -4,7 +4,7 @@ import { blocksFor } from '../compat/manual/blocks.ts';
 
 export type Change = 'first' | 'compatible' | 'incompatible';
 
-const [shown] = blocksFor('test/system/module-releases.ts', 'operations/modules.md');
+const [shown] = blocksFor('test/system/module-releases.ts', 'embedding/modules.md');
 const incompatible = shown.slice(
   shown.indexOf('defineModule({') + 'defineModule'.length,
   shown.lastIndexOf(';'),

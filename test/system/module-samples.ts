@@ -6,7 +6,7 @@ import { buildSync } from 'esbuild';
 import { blocksFor } from '../compat/manual/blocks.ts';
 
 const api = fileURLToPath(new URL('../../src/common/module-api/index.js', import.meta.url));
-const blocks = blocksFor('test/package/modules.test.ts', 'operations/modules.md');
+const blocks = blocksFor('test/package/modules.test.ts', 'embedding/modules.md');
 
 export const sampleNames = ['stock', 'bucket'] as const;
 type SampleName = (typeof sampleNames)[number];

@@ -1,4 +1,4 @@
-/** Loads the code of modules, which declare commands (docs/operations/modules.md). */
+/** Loads the code of modules, which declare commands (docs/embedding/modules.md). */
 import type { Failure } from './failure.ts';
 
 export interface ModuleFile {
