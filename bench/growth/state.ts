@@ -29,7 +29,7 @@ export class State {
   readonly #clock: CpuClock;
   readonly #members: Member[] = [];
   readonly #pipelines = new Map<string, Buffer>();
-  #commands = new Set<string>();
+  readonly #commands = new Set<string>();
   #hasHeard = false;
 
   private constructor(server: Server, dimension: Dimension, size: number) {
@@ -104,17 +104,19 @@ export class State {
   #requests(step: string, item: number, call = 0): string[] {
     const padding = this.#dimension.padsNames ? 'n'.repeat(this.#size) : '';
     return step.split(' & ').map((request) => {
-      const words = request.split(' ').map((word) =>
-        word
-          .replaceAll('#', `${item}`)
-          .replaceAll('%', `${call}`)
-          .replaceAll('$ID', `${this.#members[item]?.id}`)
-          .replaceAll('$N', `${this.#size}`)
-          .replace(/^:/, padding)
-          .replaceAll('^', ' ')
-          .replace('SHEBANG', '#!lua')
-          .replace('\\n', '\n'),
-      );
+      const words = request
+        .split(' ')
+        .map((word) =>
+          word
+            .replaceAll('#', `${item}`)
+            .replaceAll('%', `${call}`)
+            .replaceAll('$ID', `${this.#members[item]?.id}`)
+            .replaceAll('$N', `${this.#size}`)
+            .replace(/^:/, padding)
+            .replaceAll('^', ' ')
+            .replace('SHEBANG', '#!lua')
+            .replace('\\n', '\n'),
+        );
       return encode(words);
     });
   }

@@ -76,7 +76,7 @@ export const subjects = {
     repeated: `XADD :stream MAXLEN 100000 * f v
       XADD :stream * f v ; XREADGROUP GROUP :group :me COUNT 1 NOACK STREAMS :stream >
       XCLAIM :stream :group :me 0 1-1 FORCE JUSTID ; XACK :stream :group 1-1
-      XCLAIM :stream :group :me 0 1-1 FORCE JUSTID & XACKDEL :stream :group ACKED IDS 1 1-1 & XLEN :stream
+      XCLAIM :stream :group :me 0 1-1 FORCE JUSTID & XACKDEL :stream :group ACKED IDS 1 1-1
       XREADGROUP GROUP :group :me COUNT 1 STREAMS :stream 0
       XPENDING :stream :group - + 10
       XPENDING :stream :group - + 10 :me

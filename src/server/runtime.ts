@@ -20,7 +20,6 @@
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { Prng } from '../common/base/prng.ts';
 import { objectArray } from '../common/base/shapes.ts';
-import { followDeadlines } from './clients/deadline-timer.ts';
 import type { Platform } from '../common/platform/platform.ts';
 import { ReplyBuffers } from '../common/resp/reply-buffers.ts';
 import { RequestScratch } from '../common/resp/request-parser.ts';
@@ -41,6 +40,7 @@ import { isLocalAddress } from './clients/addresses.ts';
 import { ClientEviction } from './clients/client-eviction.ts';
 import { Clients } from './clients/clients.ts';
 import type { ClientConnection } from './clients/connection.ts';
+import { followDeadlines } from './clients/deadline-timer.ts';
 import { FlushQueue } from './clients/flush-queue.ts';
 import { Listeners, type ListenPlan } from './clients/listeners.ts';
 import { TurnRequests } from './clients/turn-requests.ts';

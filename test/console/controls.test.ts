@@ -65,7 +65,8 @@ test('an existing field is not replaced, and errors name no script', { skip }, a
 
 test('a link and a copied command name their database', { skip }, async (t) => {
   const { port, url } = await startConsole(t);
-  const fillBoth = "for db = 0, 3 do redis.call('SELECT', db) redis.call('SET', 'k', 'in' .. db) end";
+  const fillBoth =
+    "for db = 0, 3 do redis.call('SELECT', db) redis.call('SET', 'k', 'in' .. db) end";
   await cli(port, ['EVAL', fillBoth, '0']);
   const page = await openConsole(t, url, '#/keys?key=k');
   await page.locator('.value').getByText('in0').waitFor();
@@ -148,7 +149,10 @@ test('a replica is promoted while its primary is down', { skip }, async (t) => {
   primary.program.signal('SIGKILL');
   await primary.program.end();
   const page = await openConsole(t, url, '#/topology');
-  await page.getByText(/no reply|not responding/i).first().waitFor();
+  await page
+    .getByText(/no reply|not responding/i)
+    .first()
+    .waitFor();
   await page.getByRole('button', { name: `127.0.0.1:${port}` }).click();
   await press(page, 'Promote to primary…');
   await page.getByText('are lost').waitFor();

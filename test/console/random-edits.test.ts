@@ -263,7 +263,7 @@ class Trial {
     const error = await confirm(this.#page, button);
     if (move === 'half') await finish?.();
 
-    const context = `seed ${seed}: ${button} on a ${kindName}; other client ${rival}; move: ${move}`;
+    const context = `seed ${seed}: ${button} on a ${kindName}; rival ${rival}; move: ${move}`;
     const isStale = rival === 'deletes the key' || (rival === 'overwrites' && isOfChosen === true);
     assert.match(error, isStale ? /Nothing was written/ : /^$/, `${context}: ${error}`);
     for (const command of isStale ? [] : effect) await this.#onModel(command);

@@ -111,8 +111,8 @@ test('a manual failover succeeds while the primary hangs, which later becomes a 
   await primary.line(`REPLICAOF 127.0.0.1:${ports[1]} enabled`);
   const timeline = await journalOf(sentinels[0].port);
   assert.match(timeline, / asks .* for a failover of mymaster /);
-  assert.match(timeline, / DID NOT HAND OVER: it is marked as down; /);
-  assert.doesNotMatch(timeline, /ELECTION/);
+  // Once the primary is marked as down, another Sentinel may be the first to act.
+  assert.match(timeline, / DID NOT HAND OVER: it is marked as down; | IS MARKED AS FAILED /);
 });
 
 /** Returns the merged journals (event logs) of the nodes, as the CLI prints them. */

@@ -12,7 +12,10 @@ const ofApplication = /\/bench\/applications\//;
 export function floorShare({ nodes }: Profiler.Profile): number {
   const byId = new Map(nodes.map((node) => [node.id, node]));
   let [all, floor] = [0, 0];
-  const visit = ({ callFrame, children = [], hitCount = 0 }: Profiler.ProfileNode, was: boolean) => {
+  const visit = (
+    { callFrame, children = [], hitCount = 0 }: Profiler.ProfileNode,
+    was: boolean,
+  ) => {
     const { functionName, url } = callFrame;
     if (url === 'node:inspector') return;
     const isFloor =

@@ -5,6 +5,7 @@
 import type { Family } from '../template.ts';
 
 const library = "FUNCTION LOAD #!lua~name=l$U\\nredis.register_function('f$U',function()~end)";
+const indexed = 'FT.CREATE i SCHEMA t TEXT ; HSET a t a & HSET b t b';
 const denied = 'ACL SETUSER u on nopass +ping +get +publish ; AUTH u p';
 
 export const dimensions: Readonly<Record<string, Family>> = {
@@ -86,7 +87,7 @@ export const dimensions: Readonly<Record<string, Family>> = {
       FT.CREATE i SCHEMA t TEXT ; FT.SYNUPDATE i g$U SKIPINITIALSCAN t$U
       FT.CREATE i SCHEMA t TEXT g TAG SORTABLE ; HSET k$U t w$U g v$U
       FT.CREATE i SCHEMA n NUMERIC ; HSET k$U n v$U
-      FT.CREATE i SCHEMA t TEXT ; HSET a t a & HSET b t b ; FT.AGGREGATE i * PARAMS 2 p v$U WITHCURSOR COUNT 1
+      ${indexed} ; FT.AGGREGATE i * PARAMS 2 p v$U WITHCURSOR COUNT 1
       FT.DICTADD d$U t`,
   },
   topologies: {

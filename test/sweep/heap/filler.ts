@@ -33,7 +33,7 @@ export interface Finding {
 export class Filler {
   readonly #options: ServerOptions;
   #servers: Server[] = [];
-  #clients: Client[] = [];
+  readonly #clients: Client[] = [];
   #client: Client | undefined;
   #previous: Buffer | undefined;
   #repetitions = 0;

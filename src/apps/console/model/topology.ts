@@ -234,7 +234,8 @@ function promotionPlan({ kind, outage, primary, replica }: Failover): Plan {
   return {
     happens: [`${replica.address} becomes the primary.`, then],
     warnings: [
-      `${primary.address} is not responding. Writes that ${replica.address} has not received from it are lost.`,
+      `${primary.address} is not responding. ` +
+        `Writes that ${replica.address} has not received from it are lost.`,
       ...(hasVote ? [] : [twoPrimaries]),
       ...(replica.state === 'online' ? [] : [`${replica.address} is ${stateText[replica.state]}.`]),
     ],

@@ -11,7 +11,7 @@ import { type Editing, useEditing } from './changes.ts';
 import { Editor } from './editor.tsx';
 import { ElementsOf } from './elements.tsx';
 import { useLoaded } from './hooks.ts';
-import { JsonTree } from './json-tree.tsx';
+import { JsonTree } from './json/tree.tsx';
 import { useMay } from './may.ts';
 import { Action, Bytes, CopyButton, Dialog, Empty, Fact, Failure, Loading } from './parts.tsx';
 import { sizeSamples } from './scan.ts';

@@ -1,7 +1,14 @@
 /** The page's entry point. Shows the login form or the console. */
 import { render, type VNode } from 'preact';
 import { useCallback, useEffect, useState } from 'preact/hooks';
-import { keepToken, logInByToken, type Needs, onSessionEnd, readSession, type Session } from './api.ts';
+import {
+  keepToken,
+  logInByToken,
+  type Needs,
+  onSessionEnd,
+  readSession,
+  type Session,
+} from './api.ts';
 import { App } from './app.tsx';
 import { linkTo, textOf } from './hooks.ts';
 import { Login } from './login.tsx';

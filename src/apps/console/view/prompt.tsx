@@ -107,7 +107,10 @@ export function CommandLine({ database, docs, send }: LineProps): VNode {
   const take = (doc: CommandDoc): void => change(`${doc.name} `);
   const enter = (event: Event): void => {
     event.preventDefault();
-    if (found[chosen] !== undefined) return take(found[chosen]);
+    if (found[chosen] !== undefined) {
+      take(found[chosen]);
+      return;
+    }
     setError('');
     change('');
     // Lines that are entered during a long paste must not come between its commands.

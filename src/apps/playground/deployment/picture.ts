@@ -51,10 +51,7 @@ function stateOf({ isRunning, isStarted, machine }: SimNode): NodePicture['state
   return isStarted ? 'running' : 'starting';
 }
 
-function sentinelDetails(
-  { sentinel }: SentinelNode,
-  deployment: Deployment,
-): Details {
+function sentinelDetails({ sentinel }: SentinelNode, deployment: Deployment): Details {
   const [primary] = sentinel.state.primaries.values();
   if (primary === undefined) return { role: 'sentinel', facts: ['watches nothing'] };
   const { address, currentAddress, isDown, isObjectivelyDown } = primary;

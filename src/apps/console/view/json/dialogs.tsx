@@ -1,8 +1,8 @@
 /** The dialogs that show, replace, add and remove one value of a JSON document. */
 import type { VNode } from 'preact';
-import { shownText } from '../../../common/replies/text.ts';
-import { bytes } from '../../../common/replies/units.ts';
-import type { Change } from '../model/edits.ts';
+import { shownText } from '../../../../common/replies/text.ts';
+import { bytes } from '../../../../common/replies/units.ts';
+import type { Change } from '../../model/edits.ts';
 import {
   addition,
   editedBytesMax,
@@ -12,16 +12,16 @@ import {
   removal,
   replacement,
   type TreeNode,
-} from '../model/json-tree.ts';
-import { indentedJson } from '../model/string-forms.ts';
-import { runAll } from './api.ts';
-import { useEditing } from './changes.ts';
-import { Editor } from './editor.tsx';
-import { useLoaded } from './hooks.ts';
-import type { OpenKey } from './key.tsx';
-import { useMay } from './may.ts';
-import { Action, Bytes, Dialog, Failure } from './parts.tsx';
-import { TextOf } from './string-value.tsx';
+} from '../../model/json-tree.ts';
+import { indentedJson } from '../../model/string-forms.ts';
+import { runAll } from '../api.ts';
+import { useEditing } from '../changes.ts';
+import { Editor } from '../editor.tsx';
+import { useLoaded } from '../hooks.ts';
+import type { OpenKey } from '../key.tsx';
+import { useMay } from '../may.ts';
+import { Action, Bytes, Dialog, Failure } from '../parts.tsx';
+import { TextOf } from '../string-value.tsx';
 
 export type JsonEdit =
   | { readonly is: 'add' | 'open'; readonly node: TreeNode }

@@ -1,9 +1,9 @@
 /** A JSON document as a tree. Children are loaded page by page when their parent is opened. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { byteText } from '../../../common/base/byte-text.ts';
-import { shownText } from '../../../common/replies/text.ts';
-import { bytes, counted, grouped, unknown } from '../../../common/replies/units.ts';
+import { byteText } from '../../../../common/base/byte-text.ts';
+import { shownText } from '../../../../common/replies/text.ts';
+import { bytes, counted, grouped, unknown } from '../../../../common/replies/units.ts';
 import {
   isContainer,
   memberNames,
@@ -11,14 +11,14 @@ import {
   readNodes,
   type Step,
   type TreeNode,
-} from '../model/json-tree.ts';
-import { runAll, runOne } from './api.ts';
-import { type Loaded, useLoaded } from './hooks.ts';
-import { JsonDialog, type JsonEdit } from './json-dialogs.tsx';
-import type { OpenKey } from './key.tsx';
-import { useMay } from './may.ts';
-import { Pager } from './pager.tsx';
-import { Bytes, Empty, Failure, Loading } from './parts.tsx';
+} from '../../model/json-tree.ts';
+import { runAll, runOne } from '../api.ts';
+import { type Loaded, useLoaded } from '../hooks.ts';
+import type { OpenKey } from '../key.tsx';
+import { useMay } from '../may.ts';
+import { Pager } from '../pager.tsx';
+import { Bytes, Empty, Failure, Loading } from '../parts.tsx';
+import { JsonDialog, type JsonEdit } from './dialogs.tsx';
 
 const childrenPerPage = 100;
 
