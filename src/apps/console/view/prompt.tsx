@@ -1,7 +1,7 @@
 /**
  * A command prompt like that of redis-cli, with completion and argument hints from COMMAND DOCS.
  *
- * Tab or Enter accepts the selected completion. Up and Down move through completions or the history.
+ * Tab or Enter accepts a completion. Up and Down move through the completions or the history.
  * Enter runs each line of the field as a command, so that several can be pasted at once.
  */
 import type { VNode } from 'preact';

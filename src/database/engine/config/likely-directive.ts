@@ -12,7 +12,8 @@ export const obsoleteDirectives: ReadonlySet<string> = new Set([
   'list-max-ziplist-entries',
   'list-max-ziplist-value',
   'lua-replicate-commands',
-  // CONFIG REWRITE of earlier releases has written it.
+  // CONFIG REWRITE of earlier releases has written these.
+  'raft-upgrade-delay',
   'warm-up-ms',
 ]);
 
