@@ -32,7 +32,9 @@ test('now finds the replica that makes the backups, and reports the result', asy
   await client.run('SET', 'a', '1');
   assert.equal(await client.run('WAIT', '1', '0'), '1');
   assert.match(await now(primary.port), new RegExp(`^0 127.0.0.1:${replica.port}: stored a snap`));
-  const names = readdirSync(join(destination, 'one')).sort();
+  const names = readdirSync(join(destination, 'one'))
+    .filter((name) => !name.startsWith('.history'))
+    .sort();
   assert.deepEqual(
     names.map((name) => name.split('-').at(-1)),
     ['0.rdb', '1.rdb'],
