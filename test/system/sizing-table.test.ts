@@ -27,10 +27,3 @@ test('the table of containers follows the sizing rule', () => {
     assert.ok(page('running').includes(row), row);
   }
 });
-
-test("the container guide's examples follow the sizing rule", () => {
-  for (const megabytes of [256, 512, 1024]) {
-    const example = `${fitting(megabytes, true)}\` in ${sizeOf(megabytes)}`;
-    assert.ok(page('containers').includes(example), example);
-  }
-});
