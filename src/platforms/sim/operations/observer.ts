@@ -127,7 +127,7 @@ export class RuleObserver extends Observer<ServerMember> {
     if (link === undefined) run.unlinked = undefined;
     else if (link.state !== 'connected') {
       // Only a replica that was in sync is certain to tell its primary how far it had come. At
-      // offset 0 it looks like a new one, which is a known fault (docs/maturity.md).
+      // offset 0 it looks like a new one.
       const tells = member.syncState === 'synced' && replica.replication.history.offset > 0;
       if (kept === undefined && tells) run.unlinked = dataOf(replica);
     } else if (kept !== undefined) {
