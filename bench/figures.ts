@@ -1,6 +1,7 @@
 /**
- * `npm run figures`: measures and writes docs/reference/performance.md and the figures in the
- * README. Each section runs in a process of its own. bench/README.md describes the options.
+ * `npm run figures`: measures, and writes bench/results/README.md, docs/reference/performance.md
+ * and the figures in the README. Each section runs in a process of its own. bench/README.md
+ * describes the options.
  *
  * (1) The rounds of one process share its compiled code, its heap layout and the machine's speed at
  *     that time, so they vary less than two runs do. A run therefore measures each section
@@ -16,7 +17,7 @@ import { parseArgs } from 'node:util';
 import { compareRuns, verdicts } from './figures/agreement.ts';
 import { chartOf } from './figures/chart.ts';
 import { type Measurement, pooled, sized } from './figures/measurement.ts';
-import { performancePage, withReadmeFigures } from './figures/pages.ts';
+import { performancePage, resultsPage, withReadmeFigures } from './figures/pages.ts';
 import { readRun, type Setting, writeResult } from './figures/results.ts';
 import { type Section, sections } from './figures/sections.ts';
 import { usualPeers } from './harness/peers.ts';
@@ -25,7 +26,9 @@ import { isPinned, peerVersion, temporaryDirectory } from './harness/server.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const published = {
   results: 'bench/results',
+  sizing: 'bench/results/sizing.md',
   separate: 'bench/results/separate.md',
+  all: 'bench/results/README.md',
   page: 'docs/reference/performance.md',
   readme: 'README.md',
   chart: 'docs/images/slow-command.svg',
@@ -118,9 +121,11 @@ function measure({ id, program: [name, ...args] }: Section): Measurement[] | und
 
 function writePages(results: string, out: string | undefined): void {
   const run = readRun(results);
-  const separate = readFileSync(join(root, published.separate), 'utf8');
-  const page = `${performancePage(run)}\n${separate}`;
-  const readme = withReadmeFigures(readFileSync(join(root, published.readme), 'utf8'), run);
+  const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+  const page = [performancePage(run), read(published.sizing)].join('\n');
+  const all = [resultsPage(run), read(published.sizing), read(published.separate)].join('\n');
+  const readme = withReadmeFigures(read(published.readme), run);
+  writeFileSync(out ? join(out, 'results.md') : join(root, published.all), all);
   writeFileSync(out ? join(out, 'performance.md') : join(root, published.page), page);
   writeFileSync(join(out ?? root, published.readme), readme);
   const timelines = run.get('slow-commands')?.measurements.find((one) => one.timelines)?.timelines;

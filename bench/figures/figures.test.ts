@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { compareRuns } from './agreement.ts';
 import { callTitle } from './call-titles.ts';
 import { type Measurement, pooled } from './measurement.ts';
-import { performancePage, withFigures, withReadmeFigures } from './pages.ts';
+import { performancePage, resultsPage, withFigures, withReadmeFigures } from './pages.ts';
 import { type Run, readRun } from './results.ts';
 import { sections } from './sections.ts';
 import { publishedRows } from './slowest.ts';
@@ -51,10 +51,10 @@ test('a second run is checked against the spread of the first', () => {
 
 test('the page has the measured sections, and says if one was measured at another commit', () => {
   const measurements = [timed([1, 2, 4], [2, 6, 16])];
-  assert.deepEqual(performancePage(runOf(...measurements)).match(/^## .*/gm), ['## Traffic']);
+  assert.deepEqual(resultsPage(runOf(...measurements)).match(/^## .*/gm), ['## Traffic']);
   const run = new Map(sections.map(({ id }) => [id, { setting, measurements }]));
   run.set('raft', { setting: { ...setting, commit: 'def' }, measurements });
-  const page = performancePage(run);
+  const page = resultsPage(run);
   assert.ok(page.includes('| GET | 2 µs (1–4) | 3.00× (2.00–4.00) |'));
   assert.deepEqual(page.match(/(?<=commit `)\w+/g), ['abc', 'def']);
 });
@@ -72,6 +72,25 @@ test('the README has the stored figures, and each of them is on the performance 
     figures.filter((one) => !onPage.has(one)),
     [],
   );
+});
+
+test('the README leads with the embedded applications, whose figures are on the page', () => {
+  const run = new Map(readRun(fileURLToPath(new URL('../../../bench/results', import.meta.url))));
+  const ratios = { 'Geometric mean': 4, A: 2, B: 8 };
+  const measurements = ['one core', 'two cores', 'one core, floor'].flatMap((kind, i) =>
+    Object.entries(ratios).map(([title, ratio]) => ({
+      ...timed([1], [ratio * (i + 1)]),
+      name: `${title}, ${kind}`,
+    })),
+  );
+  run.set('inline', { setting, measurements });
+  const readme = withReadmeFigures('<!-- figures:begin --><!-- figures:end -->', run);
+  const figures = readme.split('\n\n')[1].match(/[\d.]+×/g) ?? [];
+  assert.deepEqual(figures, ['8.00×', '4.00×', '16.00×', '4.00×']);
+  const [, section] = performancePage(run).split('\n## ');
+  assert.match(section, /^Embedded applications/);
+  for (const figure of figures) assert.ok(section.includes(` ${figure} `), figure);
+  assert.doesNotMatch(section, /floor/);
 });
 
 test('the commands are reduced to their medians, the worst, and the ten slowest over 50 µs', () => {

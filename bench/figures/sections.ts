@@ -1,4 +1,4 @@
-/** The sections of the performance page: the program that measures each one, and its text. */
+/** The sections of the results page: the program that measures each one, and its text. */
 import { sized } from './measurement.ts';
 
 export interface Section {
@@ -22,6 +22,20 @@ const raftRows = 'kill,pause,partition,handover,write@1,write@16,read@16,snapsho
 
 export const sections: readonly Section[] = [
   {
+    id: 'inline',
+    title: 'Embedded applications',
+    program: ['applications/inline/main'],
+    runsOnce: true,
+    text: `Elapsed time per operation of whole applications with an
+[\`inline\` database](../embedding/README.md#make-your-application-faster-than-with-redis),
+compared with the same applications with Redis over loopback. Both databases write an AOF with
+\`appendfsync everysec\`. An application and its database share one core or two, as the row says.
+The libraries are unmodified. The Express page has a session, a rate limit and three cached
+fragments. Results are from nine rounds after a warm-up, except for the first round, which includes
+compiling the code. With four workers, four processes share two cores and one database, and run only
+the ioredis cache, the rate limiter and the page.`,
+  },
+  {
     id: 'traffic',
     title: 'Traffic',
     program: ['cpu', 'traffic'],
@@ -44,8 +58,7 @@ have taken turns for 45 seconds. Queues have 10 jobs in flight, and the other li
 operations. The rows with the AOF and a replica give the sum of both servers, which share the core.
 The fixed rates send the [session mix](#traffic) on four connections, after at least 80,000
 requests. There, the rows with a replica give the primary's time alone. "Node.js alone" is a server
-that only answers \`+OK\`. The [decision record](../decisions/application-cost.md) explains where
-the time goes.`,
+that only answers \`+OK\`.`,
   },
   {
     id: 'applications-cluster',
@@ -67,8 +80,7 @@ finished their warm-up. An ioredis client runs one operation at a time. Messages
 The new client connects to the cluster, reads a key of each primary and quits. A scrape sends
 \`CONFIG GET *\`, \`INFO ALL\`, \`CLUSTER INFO\`, \`LATENCY LATEST\`, \`SLOWLOG LEN\` and
 \`CLIENT LIST\` to one node. \`redis-cli --cluster reshard\` moves the slots of three BullMQ queues,
-each of which gets 100 jobs a second and has not run before. The
-[decision record](../decisions/cluster-cost.md) explains where the time goes.`,
+each of which gets 100 jobs a second and has not run before.`,
   },
   {
     id: 'cluster-large',
@@ -236,7 +248,7 @@ relative to the minified text.`,
     title: 'Memory',
     program: ['memory'],
     isAbsolute: true,
-    text: `Resident memory of the whole process. From the third row on, the result is the growth per
+    text: `Resident memory of the whole process. For a type of value, the result is the growth per
 key, with 16-byte key names. It is sampled directly after loading about 150 MB, and includes the
 growth of the JavaScript heap. Hash tables grow in steps, so each row is measured with three sizes
 of the data set.`,
@@ -267,7 +279,7 @@ several times as long.`,
     program: ['runners', 'queue'],
     text: `Elapsed time of a \`node:test\` process with 20 BullMQ tests, each with its own queue,
 worker and job. Redis is already running and has the scripts. The published package makes its
-[code cache](../decisions/bundles.md#the-code-cache) in the first run.`,
+code cache in the first run.`,
   },
   {
     id: 'runners',
@@ -293,7 +305,7 @@ first reply, in the second and later test files.`,
   },
   {
     id: 'embedded',
-    title: 'Embedded',
+    title: 'Embedded database',
     program: ['embedded'],
     text: `A database from [\`open()\`](../embedding/README.md), compared with Redis over
 loopback. Both write an AOF with \`appendfsync everysec\`, and no process is pinned to a core. The
