@@ -1,5 +1,5 @@
 /**
- * Bundles `starling/browser` (docs/decisions/browser.md):
+ * Bundles `starling/browser` (docs/decisions/embedding.md):
  *
  *   browser-script.js   the server and `open`, for a script tag; defines the global `Starling`
  *   browser.js          the API for `import`, with types

@@ -2,7 +2,7 @@
  * An esbuild plugin that turns the `#private` members of the server's classes into ordinary
  * properties. Each access to a private member loads a symbol and makes a keyed lookup, and each
  * call of a private method also checks the receiver. That makes unoptimized code slower and gives
- * the compilers more to do (docs/decisions/new-server.md).
+ * the compilers more to do (docs/decisions/compiler.md).
  *
  * (1) The properties are enumerable, so only classes whose instances never reach a user's code are
  *     changed.

@@ -2,7 +2,7 @@
 import type { PlantedBug } from './bugs.ts';
 
 const rule = {
-  about: 'docs/decisions/rollback.md',
+  about: 'docs/decisions/replication.md',
   file: 'topologies/replication/restart/rollback.ts',
 };
 const underSentinel = { ...rule, test: 'platforms/sim/sentinel/rollback.test.ts' };

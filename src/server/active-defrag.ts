@@ -1,5 +1,5 @@
 /**
- * Decides when the defragmenter runs and how much CPU time it gets (docs/decisions/compaction.md).
+ * Decides when the defragmenter runs and how much CPU time it gets (docs/decisions/arena.md).
  * A cycle starts for one of two reasons:
  *
  *   the arena is fragmented and about to outgrow `maxmemory`   unless `activedefrag no` is explicit

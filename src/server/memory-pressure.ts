@@ -1,5 +1,5 @@
 /**
- * Releases spare memory near the limit (docs/decisions/memory-pressure.md). Pools, free pages and
+ * Releases spare memory near the limit (docs/decisions/memory.md). Pools, free pages and
  * garbage are normally kept for a while, because that saves time. When little is left of the memory
  * limit, each is released as soon as it is large compared with what is left.
  *

@@ -1,7 +1,7 @@
 /**
  * Process supervision. Under Upstart, the process signals that it is ready by suspending itself,
  * and Upstart then resumes it. systemd expects notifications on a Unix datagram socket. Node cannot
- * send to such a socket, so the server runs `systemd-notify` (docs/decisions/linux-service.md).
+ * send to such a socket, so the server runs `systemd-notify` (docs/decisions/services.md).
  */
 
 import { Failure } from '../common/platform/failure.ts';

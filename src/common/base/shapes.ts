@@ -1,6 +1,6 @@
 /**
  * Keeps the shapes of objects stable. V8 discards optimized code when the code meets a new shape,
- * or when the last object of a shape is collected (docs/decisions/application-cost.md).
+ * or when the last object of a shape is collected (docs/decisions/network.md).
  */
 
 const kept: object[] = [];

@@ -5,7 +5,7 @@
  * WebAssembly can copy 16 bytes per instruction, so an element takes 4 to 9 ns instead of 17 to 50
  * ns in JavaScript. The module can access only its own memory, so a piece of the listpack is copied
  * in and the reply is copied out. Each of these two copies takes about as long as writing a few
- * elements (docs/decisions/replies-by-webassembly.md).
+ * elements (docs/decisions/values.md).
  */
 
 import { instantiate } from '../../common/base/kernels/instantiate.ts';

@@ -7,7 +7,7 @@ import { setFlagsFromString } from 'node:v8';
 /**
  * By default an optimized function inlines at most 920 bytes of bytecode. The hot path consists of
  * many small functions, so most of them would not be inlined, and each call costs 3 to 5 ns
- * (docs/decisions/inlining.md). The frequency in `--min-inlining-frequency` is how often a call
+ * (docs/decisions/compiler.md). The frequency in `--min-inlining-frequency` is how often a call
  * site runs for each call of the function that contains it.
  */
 const inliningFlags = [
@@ -21,7 +21,7 @@ const inliningFlags = [
 /**
  * By default TurboFan, the slow top-tier compiler, starts after 3,000 calls. A new server has not
  * taken its rarer branches by then, so much of that code would be discarded. Meanwhile the code of
- * Maglev, the middle tier, is nearly as fast (docs/decisions/new-server.md).
+ * Maglev, the middle tier, is nearly as fast (docs/decisions/compiler.md).
  */
 const tieringFlag = '--invocation-count-for-turbofan=40000';
 

@@ -4,7 +4,7 @@
  * (1) If a worker exits without reporting completion, its job fails. A cancelled job also fails,
  *     but only once its thread has exited.
  * (2) A worker that has completed its job and released the job's memory can wait for the next one,
- *     which then needs neither a new thread nor the compiler (docs/decisions/saving.md).
+ *     which then needs neither a new thread nor the compiler (docs/decisions/snapshots.md).
  */
 
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';

@@ -1,6 +1,6 @@
 /**
  * Makes V8 compile the code for common requests before clients need it
- * (docs/decisions/new-server.md). This file decides when; `rehearsal.ts` does the work.
+ * (docs/decisions/compiler.md). This file decides when; `rehearsal.ts` does the work.
  *
  * (1) It works only while clients are nearly idle and memory is plentiful, and then at most half of
  *     the time. A replica's stream does not count as a client.

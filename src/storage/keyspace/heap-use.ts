@@ -1,7 +1,7 @@
 /**
  * The limit on the JavaScript heap, which all of its consumers share. A full heap would crash the
  * process. The limit applies to the measured heap, so each consumer sees all others, and estimates
- * only decide when to measure (docs/decisions/memory-account.md).
+ * only decide when to measure (docs/decisions/memory.md).
  *
  * Client state is also counted per client, so that `server/clients/clients.ts` can close the
  * largest: watched keys, keys that clients are blocked on, subscriptions, queued commands and

@@ -1,5 +1,5 @@
 /**
- * Chooses the slabs that defragmentation empties (docs/decisions/compaction.md).
+ * Chooses the slabs that defragmentation empties (docs/decisions/arena.md).
  *
  * (1) A slab is chosen only if the free blocks in the other slabs of its size class can take its
  *     contents. Moving them therefore needs no new memory, and copies no more than it frees.

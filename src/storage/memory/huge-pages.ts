@@ -1,7 +1,7 @@
 /**
  * Decides which memory of a large arena should use the system's 2 MiB pages. They make lookups
  * cheaper, because the CPU translates fewer addresses, and new memory takes far fewer page faults
- * (docs/decisions/huge-pages.md).
+ * (docs/decisions/arena.md).
  *
  * (1) A huge page becomes resident as a whole. The advice is therefore given only for chunks that
  *     are resident already, and for new ones, which are filled from their start. Each chunk then

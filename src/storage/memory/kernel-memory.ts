@@ -3,7 +3,7 @@
  * stores data, and a kernel is a WebAssembly routine for vector arithmetic. A kernel chunk is
  * backed by a shared `WebAssembly.Memory`, so kernels can read it without copying. The buffer of
  * such a memory is a SharedArrayBuffer, so the arena and snapshot threads treat it like any other
- * chunk (docs/decisions/vector-kernels.md). The layout by offset is:
+ * chunk (docs/decisions/values.md). The layout by offset is:
  *
  *   0        the chunk's pages
  *   64 MiB   scratch space for kernels, which belongs to no block and is not part of a snapshot

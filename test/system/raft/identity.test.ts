@@ -1,4 +1,4 @@
-/** Copied, emptied, moved and lost directories, with real processes; see raft-identity.md. */
+/** Copied, emptied, moved and lost directories, with real processes. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';

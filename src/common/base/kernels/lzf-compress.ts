@@ -1,6 +1,6 @@
 /**
  * Runs the LZF compressor of `lzf-compress.wat`. It is faster than `lzfCompress`, but its output is
- * slightly larger and differs from that of Redis (docs/decisions/saving.md).
+ * slightly larger and differs from that of Redis (docs/decisions/snapshots.md).
  *
  * (1) The output depends only on the input, not on earlier calls.
  * (2) LZF has no header, so a long input is compressed in blocks, whose outputs are concatenated.

@@ -1,6 +1,6 @@
 /**
  * The keys that MIGRATE is transferring. Redis blocks all clients during a transfer. Here only the
- * commands that may write these keys wait for it (docs/decisions/migrate.md).
+ * commands that may write these keys wait for it (docs/decisions/scheduling.md).
  *
  * Which commands wait is a prediction, and a wrong one cannot lose a write: the keyspace reports
  * what is really written, and MIGRATE does not delete a key that has changed during its transfer.

@@ -1,5 +1,5 @@
 /**
- * Serves the sockets of one thread by direct system calls (docs/decisions/direct-sockets.md).
+ * Serves the sockets of one thread by direct system calls (docs/decisions/network.md).
  *
  *     epoll_wait ──▶ read all ready sockets ──▶ process the input ──▶ send all replies
  *

@@ -1,6 +1,6 @@
 /**
  * Lets the sockets' epoll set take the lead over Node's event loop while most events are theirs
- * (docs/decisions/application-cost.md).
+ * (docs/decisions/network.md).
  *
  *     following    libuv waits ──▶ callback ──▶ poll the set ──▶ serve ──▶ return to libuv
  *     leading      wait on the set ──▶ serve ──▶ wait again, unless libuv has work

@@ -7,7 +7,7 @@
  *   2. Each message is a connection ID and a newline, and carries one handle, which is Node's
  *      internal object for a socket.
  *
- * This uses undocumented parts of Node (`docs/decisions/io-threads.md`). `findPipes` checks that
+ * This uses undocumented parts of Node (`docs/decisions/network.md`). `findPipes` checks that
  * they exist. If they do not, I/O threads are not available.
  *
  * (1) When the listener accepts a connection, Node creates a pipe without IPC support. We therefore

@@ -1,6 +1,6 @@
 /**
  * Guards the system calls that the server can do without. A seccomp filter may answer a call by
- * killing the process, and a process cannot read its filter (docs/decisions/optional-calls.md).
+ * killing the process, and a process cannot read its filter (docs/decisions/services.md).
  */
 import { attemptVoid } from '../failures.ts';
 import { type TextOf, textOf } from './kernel-text.ts';

@@ -1,6 +1,6 @@
 /**
  * Implements `Mount` with a helper process. A thread would not do: if it is stuck in a system call,
- * Node waits for it at exit. See docs/decisions/backup-isolation.md.
+ * Node waits for it at exit. See docs/decisions/backups.md.
  *
  * (1) If no helper can be started, the calls run in this process, one at a time. They then occupy
  *     only one of libuv's threads, but can delay the exit.

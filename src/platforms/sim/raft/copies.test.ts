@@ -1,4 +1,4 @@
-/** Copies of directories, clones, moves and new keys; see docs/decisions/raft-identity.md. */
+/** Copies of directories, clones, moves and new keys; see docs/decisions/raft.md. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { boot, copyOf, stop } from './copies.ts';

@@ -1,4 +1,4 @@
-/** Copied, emptied, moved and lost shards; see docs/decisions/raft-identity.md. */
+/** Copied, emptied, moved and lost shards; see docs/decisions/raft.md. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { boot, copyOf, stop } from '../raft/copies.ts';

@@ -1,7 +1,7 @@
 /**
  * Runs the server as a Windows service. Windows starts and stops the server through the service
  * host, a small C# program that is compiled during installation
- * (docs/decisions/windows-service.md). If there is no compiler, a scheduled task is created
+ * (docs/decisions/services.md). If there is no compiler, a scheduled task is created
  * instead.
  *
  *   install ── csc.exe ──▶ host ── sc.exe ──▶ service ── at boot ──▶ `--service-run`

@@ -1,5 +1,5 @@
 /**
- * Compares the members' data and settings continuously; see docs/decisions/raft-comparison.md.
+ * Compares the members' data and settings continuously; see docs/decisions/raft.md.
  *
  *   leader: pass ──▶ round ──`compare`──▶ member: applies the log up to the round's index
  *           tally ◀──`compareReply`───────────────┘

@@ -1,6 +1,6 @@
 /**
  * Keeps a copy of a member's directory from acting as that member. The files cannot tell a copy
- * from a move, so the recorded address decides; see docs/decisions/raft-identity.md.
+ * from a move, so the recorded address decides; see docs/decisions/raft.md.
  *
  * (1) A server that may have moved looks at its recorded address before it talks to a member or
  *     leads. If it finds its own ID there, or a known copy at a listed address, it is a copy.

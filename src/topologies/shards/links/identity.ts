@@ -1,6 +1,6 @@
 /**
  * Checks that the other shards are who and where the map says, and that they still count this one;
- * see docs/decisions/raft-identity.md.
+ * see docs/decisions/raft.md.
  *
  * (1) A shard whose members all have new addresses may be a copy. It is accepted only if its
  *     recorded addresses are silent, and it has moved together with this one or is confirmed.
