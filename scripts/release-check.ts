@@ -1,6 +1,6 @@
 /**
  * `npm run release-check [STEP...]` runs the checks that a release needs in addition to CI; see
- * docs/releasing.md. A failed step does not stop the others.
+ * docs/internals/making-a-release.md. A failed step does not stop the others.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';

@@ -1,6 +1,6 @@
 /**
  * Builds the release files in `dist/release`: the npm tarball, the standalone executables, license
- * notices and checksums. It publishes nothing. See docs/releasing.md.
+ * notices and checksums. It publishes nothing. See docs/internals/making-a-release.md.
  *
  * (1) Everything is built in a fresh clone of HEAD with the locked dependencies, so no untracked
  *     file or stale build output can become part of a release.

@@ -1,4 +1,4 @@
-/** The sections and rows of the manual's performance page, in order. All are in the results page. */
+/** The sections and rows of the manual's performance page, in order. */
 
 export interface Selected {
   readonly id: string;

@@ -15,7 +15,7 @@ export function checkNodePins(
     return latest === version ? [] : [`${name} is pinned to ${version}, but ${latest} exists`];
   });
   if (outdated.length > 0) {
-    const advice = 'Update the pins as docs/releasing.md describes, or pass --allow-old-node.';
+    const advice = 'Update the pins (docs/internals/making-a-release.md) or pass --allow-old-node.';
     throw new Error([...outdated, advice].join('\n'));
   }
   const released = versionsOf(leadingPackage);

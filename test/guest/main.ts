@@ -1,6 +1,13 @@
 /**
  * `npm run guest` checks the Debian package under a real kernel and systemd. Each scenario gets a
  * newly booted machine with the package installed. See docs/internals/guest.md.
+ *
+ *   npm run guest -- [SCENARIO...] [option]...
+ *     --image DIRECTORY   the base image, which is built if absent; delete it for newer packages
+ *     --deb FILE          check this package instead of building one
+ *     --workloads LIST    names or seeds of `bench/peak-memory-rule.ts`, for the scenario `sizing`
+ *     --verbose           print the scripts and their output
+ *     --shell             afterwards, run each line of standard input as root in the guest
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
