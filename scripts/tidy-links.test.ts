@@ -24,3 +24,14 @@ test('a page of the package may link only to files of the package', () => {
     'docs/a.md: links to ../src/x.ts, which the package lacks; give its path instead',
   ]);
 });
+
+test('only the home pages of the package may link to the pages for contributors', () => {
+  const documents = new Map([
+    ['docs/a.md', '[format](formats/b.md)'],
+    ['docs/index.md', '[format](formats/b.md)'],
+    ['docs/formats/b.md', '[guide](../a.md)'],
+  ]);
+  assert.deepEqual(checkLinks(documents, [...documents.keys()]), [
+    'docs/a.md: links to formats/b.md, which the package lacks; give its path instead',
+  ]);
+});

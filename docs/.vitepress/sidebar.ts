@@ -26,31 +26,46 @@ function itemsIn(directory: string): DefaultTheme.SidebarItem[] {
     .map(item);
 }
 
-export function sidebar(): DefaultTheme.SidebarItem[] {
-  const start = [
-    'docs/index.md',
-    'docs/getting-started.md',
-    'docs/playground.md',
+function group(text: string, items: DefaultTheme.SidebarItem[]): DefaultTheme.SidebarItem {
+  return { text, collapsed: false, items };
+}
+
+/** The pages for contributors have a sidebar of their own, and the home page links to them. */
+export function sidebar(): DefaultTheme.SidebarMulti {
+  const start = ['docs/index.md', 'docs/getting-started.md', 'docs/playground.md'];
+  const limits = [
+    'docs/reference/compatibility.md',
     'docs/maturity.md',
+    'docs/reference/performance.md',
+    'docs/releasing.md',
+    'SECURITY.md',
+    'CHANGELOG.md',
+  ].map(item);
+  const reference = itemsIn('docs/reference').filter(({ link }) =>
+    limits.every((one) => one.link !== link),
+  );
+  const manual = [
+    group('Getting started', start.map(item)),
+    group('Testing', itemsIn('docs/testing')),
+    group('Embedding and extending', itemsIn('docs/embedding')),
+    group('Data types', itemsIn('docs/data-types')),
+    group('Operations', [...itemsIn('docs/operations'), ...itemsIn('docs/deployment')]),
+    group('Runbooks', itemsIn('docs/runbooks')),
+    group('Differences and limits', limits),
+    group('Reference', reference),
   ];
-  const project = pages.filter((page) => /^(?:docs\/)?[^/]+$/.test(page) && !start.includes(page));
-  return [
-    { text: 'Getting started', items: start.map(item) },
-    { text: 'Testing', collapsed: false, items: itemsIn('docs/testing') },
-    { text: 'Data types', collapsed: false, items: itemsIn('docs/data-types') },
-    { text: 'Operations', collapsed: false, items: itemsIn('docs/operations') },
-    { text: 'Deployment', collapsed: false, items: itemsIn('docs/deployment') },
-    { text: 'Runbooks', collapsed: false, items: itemsIn('docs/runbooks') },
-    { text: 'Reference', collapsed: false, items: itemsIn('docs/reference') },
-    {
-      text: 'Internals',
-      collapsed: true,
-      items: [
-        ...itemsIn('docs/internals'),
-        { text: 'Formats', collapsed: true, items: itemsIn('docs/formats') },
-        { text: 'Decisions', collapsed: true, items: itemsIn('docs/decisions') },
-      ],
-    },
-    { text: 'Project', collapsed: true, items: project.map(item) },
+  const contributors = [
+    group('Project', ['docs/index.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md'].map(item)),
+    group('Internals', itemsIn('docs/internals')),
+    group('Formats', itemsIn('docs/formats')),
+    group('Decisions', itemsIn('docs/decisions')),
   ];
+  return {
+    '/internals/': contributors,
+    '/formats/': contributors,
+    '/decisions/': contributors,
+    '/project/architecture': contributors,
+    '/project/contributing': contributors,
+    '/': manual,
+  };
 }

@@ -10,11 +10,20 @@ const heading = /^#{1,6} +(.+)$/gm;
 /** URLs with a scheme are not checked. */
 const isOutside = (target: string): boolean => /^[a-z]+:/.test(target);
 
+const forContributors =
+  /^(?:docs\/(?:decisions|formats|internals)(?:\/|$)|ARCHITECTURE\.md|CONTRIBUTING\.md)/;
+/** These pages of the package show contributors the way to their pages. */
+const homePages = ['README.md', 'docs/index.md'];
+
 /**
- * Returns true if the npm package includes the path. The package has `docs/` and the top-level
- * documents, but no sources, tests or examples.
+ * Returns true if the npm package includes the path. The package has the users' part of `docs/` and
+ * of the top-level documents, but no sources, tests or examples.
  */
-const isShipped = (path: string): boolean => /^(?:docs(?:\/|$)|[A-Z]+(?:\.md)?$)/.test(path);
+const isShipped = (path: string): boolean =>
+  /^(?:docs(?:\/|$)|[A-Z]+(?:\.md)?$)/.test(path) && !forContributors.test(path);
+
+const mayLink = (from: string, to: string): boolean =>
+  !isShipped(from) || isShipped(to) || (homePages.includes(from) && forContributors.test(to));
 
 /** `paths` lists all files of the project. */
 export function checkLinks(
@@ -34,7 +43,7 @@ export function checkLinks(
       if (!exists(to)) broken.push(`${path}: links to ${target}, which does not exist`);
       else if (sections?.has(section) === false) {
         broken.push(`${path}: links to ${target}, and there is no such section`);
-      } else if (isShipped(path) && !isShipped(to)) {
+      } else if (!mayLink(path, to)) {
         broken.push(`${path}: links to ${target}, which the package lacks; give its path instead`);
       }
     }
