@@ -124,11 +124,11 @@ export const ownDirectives: Descriptions = {
   'snapshot-write-pacing':
     'Whether the server slows writes while a snapshot runs [near the memory limit](../operations/persistence.md#near-the-memory-limit). With `no`, writes never wait, and the snapshot is cancelled if memory runs out. A replica never slows writes.',
   'rdb-listpack-backlen':
-    'The encoding of stream fields and values of exactly 16,378, 2,097,146 or 268,435,450 bytes in RDB files and DUMP payloads. Set it to `short` if Redis 8.8, Redis 8.10 or Valkey 9.1 will read them; see [back-lengths](../formats/listpack.md#two-forms).',
+    'The encoding of stream fields and values of exactly 16,378, 2,097,146 or 268,435,450 bytes in RDB files and DUMP payloads. Set it to `short` if Redis 8.8, Redis 8.10 or Valkey 9.1 will read them; see back-lengths (`docs/formats/listpack.md` in the repository).',
   'previous-data-copies':
     'How many copies to keep of data sets that a full sync, a save or an AOF rewrite would otherwise destroy. 0 keeps none. See [Previous data sets](../operations/persistence.md#previous-data-sets).',
   'rdb-expansion-limit':
-    'Loading an RDB file, a full sync or a `RESTORE` payload fails if the data expands to more than 88 times its stored size plus this limit. This stops a small file with sparse bitmaps or extreme compression from exhausting memory. See [the RDB format](../formats/rdb.md#expansion).',
+    'Loading an RDB file, a full sync or a `RESTORE` payload fails if the data expands to more than 88 times its stored size plus this limit. This stops a small file with sparse bitmaps or extreme compression from exhausting memory. See the RDB format (`docs/formats/rdb.md` in the repository).',
   'rdb-version':
     'The RDB format to write. `10` produces files that Redis 7.0 can load, unless the data needs a newer format. For example, hash fields with a TTL need a newer format.',
   'reported-redis-version':

@@ -83,7 +83,7 @@ const config: Field[] = [
   ],
   [
     'config_rdb_version_needed',
-    'The oldest [RDB version](../formats/rdb.md#versions) that can hold the data set',
+    'The oldest RDB version (`docs/formats/rdb.md` in the repository) that can hold the data set',
   ],
   [
     'config_save_measuring',
