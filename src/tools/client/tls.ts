@@ -19,7 +19,6 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
-import { unicodeText } from '../../common/base/byte-text.ts';
 import { UsageError } from '../cli/usage-error.ts';
 import { hasPublicCa, isFromPrivateCa } from './private-ca.ts';
 import type { TlsOptions } from './tls-options.ts';
@@ -52,7 +51,7 @@ export function connectTls(
   const isChecked = trust.checksNames && 'host' in at;
   const accepted = isChecked ? [serverName, at.host, givenHost, ...names].filter(Boolean) : [];
   // A server with several certificates needs the name to choose one.
-  const announced = unicodeText(serverName) || (isChecked ? at.host : '');
+  const announced = Buffer.from(serverName, 'latin1').toString() || (isChecked ? at.host : '');
   if (Buffer.byteLength(announced) > serverNameBytesMax) throw refusal('The name is too long');
   return connect({
     ...at,
