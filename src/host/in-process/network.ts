@@ -21,7 +21,6 @@ import type {
   Network,
 } from '../../common/platform/network.ts';
 import { InProcessConnection, type Soon } from './connection.ts';
-import { JobRequests } from './job-requests.ts';
 
 const loopback = '127.0.0.1';
 const ephemeralPortMin = 32_768;
@@ -31,7 +30,6 @@ type Accept = (connection: Connection) => void;
 
 export class InProcessNetwork implements Network {
   readonly soon: Soon;
-  readonly jobRequests = new JobRequests();
   /** Keyed by port or by path. */
   readonly #listeners = new Map<number | string, Accept>();
   readonly #enter: Soon;

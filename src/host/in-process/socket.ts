@@ -15,6 +15,7 @@ import type { Timer } from '../../common/platform/clock.ts';
 import { Failure } from '../../common/platform/failure.ts';
 import type { Connecting, ConnectTo } from '../../common/platform/network.ts';
 import { copyRange, type InProcessConnection } from './connection.ts';
+import type { JobRequests } from './job-requests.ts';
 import type { InProcessNetwork } from './network.ts';
 
 const scratchBytes = 16 * 1024;
@@ -23,15 +24,15 @@ const scratchTextMax = scratchBytes / 3;
 /** Short strings are encoded here. All sockets share it, because a write copies the bytes. */
 let scratch = Buffer.allocUnsafeSlow(scratchBytes);
 
-export type SocketNetwork = Pick<InProcessNetwork, 'connect' | 'deliverWrites' | 'soon'> & {
-  readonly jobRequests: Pick<InProcessNetwork['jobRequests'], 'note'>;
-};
+export type SocketNetwork = Pick<InProcessNetwork, 'connect' | 'deliverWrites' | 'soon'>;
 
 export interface SocketOptions {
   /** The socket begins to connect when this promise resolves. */
   readonly start?: Promise<unknown> | undefined;
   /** Starts the timer of `setTimeout`. `hasWritten` is true if the last transfer was a write. */
   readonly after: (delayMs: number, run: () => void, hasWritten: boolean) => Timer;
+  /** Sees what the client writes while it is connected. */
+  readonly jobRequests?: JobRequests;
 }
 
 export class InProcessSocket extends EventEmitter {
@@ -48,11 +49,14 @@ export class InProcessSocket extends EventEmitter {
   /** Data that was written before the connection was established. */
   readonly #early: (string | Uint8Array)[] = [];
   readonly #after: SocketOptions['after'];
+  readonly #jobRequests: JobRequests | undefined;
   #timeoutMs = 0;
   #timer: Timer | undefined;
 
-  constructor(network: SocketNetwork, to: ConnectTo, { after, start }: SocketOptions) {
+  constructor(network: SocketNetwork, to: ConnectTo, options: SocketOptions) {
     super();
+    const { after, jobRequests, start } = options;
+    this.#jobRequests = jobRequests;
     this.#after = after;
     this.#network = network;
     this.remoteAddress = 'host' in to ? to.host : undefined;
@@ -109,7 +113,7 @@ export class InProcessSocket extends EventEmitter {
       return true;
     }
     this.#network.deliverWrites(this.#connection);
-    this.#network.jobRequests.note(data);
+    this.#jobRequests?.note(data);
     this.#send(this.#connection, data);
     if (this.#timeoutMs > 0) this.#restartTimer(true);
     return true;

@@ -119,7 +119,6 @@ class PageServer {
   /** See (2). */
   readonly #network: SocketNetwork = {
     soon: (run) => void Promise.resolve().then(run),
-    jobRequests: { note() {} },
     deliverWrites: (writer) => this.#inner?.deliverWrites(writer),
     connect: (to, handler, done) => {
       const refuse = (): void => done(failure('ECONNREFUSED'));

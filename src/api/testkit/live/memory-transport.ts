@@ -13,6 +13,7 @@ import { failure } from '../../../common/platform/failure.ts';
 import type { Network } from '../../../common/platform/network.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import { keepContext } from '../../../host/in-process/contexts.ts';
+import { JobRequests } from '../../../host/in-process/job-requests.ts';
 import { InProcessNetwork } from '../../../host/in-process/network.ts';
 import { slicedQueue } from '../../../host/in-process/sliced-queue.ts';
 import { InProcessSocket } from '../../../host/in-process/socket.ts';
@@ -24,10 +25,11 @@ export class MemoryTransport {
   /** The test's global object, whether or not the server follows its clock. */
   testScope: object = globalThis;
   readonly order = new CallOrder();
+  readonly #jobRequests = new JobRequests();
   /** A handshake has to end in the iteration in which it began, or calls lose their order. */
   readonly queue = slicedQueue(
     () => this.testScope,
-    (): boolean => this.network.jobRequests.take() && !this.order.isHolding,
+    (): boolean => this.#jobRequests.take() && !this.order.isHolding,
   );
   readonly network = new InProcessNetwork(this.queue.soon);
   readonly clock: ScopeClock;
@@ -65,7 +67,7 @@ export class MemoryTransport {
         : backgroundTimer(delayMs, run);
     const to = { host: '127.0.0.1', port };
     const socket: InProcessSocket = keepContext(
-      new InProcessSocket(this.network, to, { after, start }),
+      new InProcessSocket(this.network, to, { after, start, jobRequests: this.#jobRequests }),
     );
     return socket.once('connect', () => socket.emit('secureConnect'));
   }
