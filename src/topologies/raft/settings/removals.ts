@@ -108,7 +108,7 @@ export class Removals {
     const { access } = this.#settings;
     access.put(name, undefined);
     const created = createdPrefix + subjectOf(name);
-    if (!name.startsWith(userPrefix) || this.#settings.get(created) === undefined) return;
+    if (!name.startsWith(userPrefix)) return;
     access.note([created, undefined]);
     this.#settings.set(created, undefined);
   }
