@@ -25,11 +25,15 @@ class Site extends SimServer {
   readonly mount = new SimMount('/backups');
   readonly #to: string;
 
-  constructor(to: string, prepare = (platform: Platform) => platform) {
+  constructor(to: string, prepare?: (platform: Platform) => Platform) {
     super(1);
     this.#to = to;
     this.bucket.keysOnPage = 1000;
-    const args = ['--backup-to', to, '--backup-name', 'one', '--backup-changes-every', '1'];
+    this.boot(prepare);
+  }
+
+  boot(prepare = (platform: Platform) => platform): void {
+    const args = ['--backup-to', this.#to, '--backup-name', 'one', '--backup-changes-every', '1'];
     this.start([...common, ...args], (platform) => prepare(this.#attach(platform)));
     assert(this.isReady());
   }
@@ -281,6 +285,12 @@ test('after the first backup, the history is not listed again', () => {
   const site = new Site('s3://bucket');
   const { bucket } = site;
   const stream = 'aaaaaaaa';
+  // The files have to belong to the server's own history, or it would never prune them.
+  site.write(5);
+  site.ask('SAVE');
+  site.machine.stop();
+  const record = [...bucket.files.keys()].find((name) => name.includes('.history')) ?? '';
+  bucket.files.set(record.replace(/_[0-9a-f]{4}_/, '_aaaa_'), new Uint8Array(0));
   const startMs = Math.floor(site.world.wallMs) - 3 * 86_400_000;
   for (let number = 1; number <= 20_000; number++) {
     const atMs = startMs + number * 10_000;
@@ -291,6 +301,7 @@ test('after the first backup, the history is not listed again', () => {
       new Uint8Array(0),
     );
   }
+  site.boot();
   site.advance(30_000);
   const snapshots = [...bucket.files.keys()].filter((name) => name.endsWith('.rdb'));
   assert(snapshots.length >= 24 && snapshots.length < 30 && bucket.files.size > 20_000);

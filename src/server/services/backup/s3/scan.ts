@@ -9,6 +9,7 @@
 import { latin1, latin1Bytes } from '../../../../common/base/bytes.ts';
 import { type Done, Failure } from '../../../../common/platform/failure.ts';
 import { isInRange, type NameRange } from '../../../../common/platform/mount.ts';
+import { recordRange } from '../history/records.ts';
 import { byName } from '../listing.ts';
 import { stamp, timeOfName } from '../names.ts';
 import { type Scan, type StoredFile, unsorted } from '../store.ts';
@@ -43,6 +44,7 @@ const objectBytesMax = 5 * 2 ** 40;
 const dividedPagesMin = 6;
 const pageKeysMin = 8;
 const pageKeysMax = 1000;
+const usualRecordsMax = 200;
 /** So many ascending names are no accident. They span two pages, in case only pages are sorted. */
 const proofKeys = 24;
 
@@ -145,6 +147,7 @@ function scanSorted(bucket: Bucket, scan: Scan, done: Done<undefined>): void {
 
 /** A request cannot name the end of its range, so this expects one file per second. */
 function firstPageLimit({ after, before = '' }: NameRange): Query {
+  if (after === recordRange.after) return { 'max-keys': String(usualRecordsMax) };
   const spanMs = (timeOfName(before) ?? Number.NaN) - (timeOfName(after) ?? Number.NaN);
   const keys = pageKeysMin + Math.max(0, Math.floor(spanMs / 1000));
   return keys < pageKeysMax ? { 'max-keys': String(keys) } : {};
