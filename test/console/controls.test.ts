@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import type * as Api from 'starling';
+import type * as Embedded from 'starling/embedded';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory, startServer } from '../system/program.ts';
@@ -181,7 +182,7 @@ test("a slow command's link leads to the clients, and a cluster names its node",
 test("an embedded database's console outlasts a restart of the application", {
   skip,
 }, async (t) => {
-  const { open } = (await import(packaged)) as typeof Api;
+  const { open } = (await import(packaged.replace(/index.js$/, 'embedded.js'))) as typeof Embedded;
   const directory = scratchDirectory(t);
   let db = await open(directory);
   const args = [await shippedProgram('starling-cli'), '--dir', directory, '--console'];

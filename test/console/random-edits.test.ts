@@ -226,8 +226,9 @@ class Trial {
       return { button: 'Rename', effect: [['RENAME', `${this.#key}+`]] };
     }
     await press(page, action === 'expire' ? 'Set TTL…' : 'Delete…');
-    if (action === 'expire') return { button: 'Set', effect: [['EXPIRE', '3600']] };
-    return { button: 'Delete', effect: [['DEL']] };
+    if (action !== 'expire') return { button: 'Delete', effect: [['DEL']] };
+    await page.getByRole('textbox', { name: 'Seconds from now' }).fill('7000');
+    return { button: 'Set', effect: [['EXPIRE', '7000']] };
   }
 
   async round(kindName: string): Promise<void> {
