@@ -33,6 +33,7 @@ interface Run {
   loaded?: DataSet;
   /** What it had when its link to the primary went down. */
   unlinked?: DataSet | undefined;
+  unlinkedId?: string;
   /** Its `master_rollback`. */
   state?: string | undefined;
   /** Its request to replace its primary. `data` is what the primary had once it had to know. */
@@ -129,7 +130,11 @@ export class RuleObserver extends Observer<ServerMember> {
       // Only a replica that was in sync is certain to tell its primary how far it had come. At
       // offset 0 it looks like a new one.
       const tells = member.syncState === 'synced' && replica.replication.history.offset > 0;
-      if (kept === undefined && tells) run.unlinked = dataOf(replica);
+      const { id } = replica.replication.history;
+      if (kept === undefined && tells) [run.unlinked, run.unlinkedId] = [dataOf(replica), id];
+      // The replica has loaded the snapshot of a primary that died before the link came up.
+      const isOrphaned = this.#primaryOf(replica)?.server === undefined;
+      if (isOrphaned && id !== run.unlinkedId) run.unlinked = undefined;
     } else if (kept !== undefined) {
       run.unlinked = undefined;
       const primary = this.#primaryOf(replica);
