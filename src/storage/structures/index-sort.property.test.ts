@@ -23,8 +23,9 @@ test('sorting by keys gives the stable order of scores and then strings', () => 
   });
   const anyItems = fc.array(item, { maxLength: 200, size: 'max' });
   const anySign = fc.constantFrom(1, -1);
+  const anyWanted = fc.oneof(fc.nat(3), fc.nat(300));
   fc.assert(
-    fc.property(anyItems, fc.nat(100), fc.nat(300), anySign, (items, shared, wanted, sign) => {
+    fc.property(anyItems, fc.nat(100), anyWanted, anySign, (items, shared, wanted, sign) => {
       const strings = items.map(({ suffix }) => Buffer.from([...Buffer.alloc(shared), ...suffix]));
       const compare = (a: number, b: number): number =>
         sign * (items[a].score - items[b].score || strings[a].compare(strings[b]));

@@ -27,7 +27,7 @@ export const sortBytesPerItem = 18;
 /** With fewer items, allocating the keys costs more than it saves. */
 const keyedItemsMin = 32;
 /** If less than one in this many items is wanted, most comparisons can be skipped instead. */
-const wantedShareMin = 1024;
+const wantedShareMin = 64;
 const levelsMax = 16;
 const insertionItemsMax = 8;
 const bytesPerKey = 6;
@@ -64,11 +64,28 @@ function sortItems(items: Uint32Array, left: Uint32Array, compare: Compare, want
   if (wanted > 0) sort(0, items.length);
 }
 
-/** Like `sortedIndexes`. */
-export function sortedByKeys(count: number, order: KeyedOrder, wanted = count): Uint32Array {
-  if (count < keyedItemsMin || wanted * wantedShareMin < count) {
-    return sortedIndexes(count, order.compare, wanted);
+/** Returns the first `wanted` indexes. Most items are compared only with the last of these. */
+function firstIndexes(count: number, compare: Compare, wanted: number): Uint32Array {
+  const items = temporaryArray(Uint32Array, 2 * wanted);
+  const left = temporaryArray(Uint32Array, wanted);
+  let size = 0;
+  let last = -1;
+  for (let i = 0; i < count && wanted > 0; i++) {
+    if (last >= 0 && compare(last, i) <= 0) continue;
+    items[size++] = i;
+    if (size < items.length) continue;
+    sortItems(items, left, compare, wanted);
+    size = wanted;
+    last = items[wanted - 1];
   }
+  sortItems(items.subarray(0, size), left, compare, wanted);
+  return items.subarray(0, wanted);
+}
+
+/** Like `sortedIndexes`, but the result may end after the first `wanted`. */
+export function sortedByKeys(count: number, order: KeyedOrder, wanted = count): Uint32Array {
+  if (count < keyedItemsMin) return sortedIndexes(count, order.compare, wanted);
+  if (wanted * wantedShareMin < count) return firstIndexes(count, order.compare, wanted);
   const sorter = new KeySorter(count, order, wanted);
   sorter.sort(0, count, 0);
   return sorter.items.subarray(0, count);
