@@ -39,10 +39,17 @@ for (const appendonly of ['yes', 'no']) {
     assert(second.isReady());
     assert.equal(second.ask('GET', 'a'), 'backed up');
     bucket.isUnreachable = true;
+    // Each simulated server has a clock of its own, which starts at the same time.
+    second.advance(20_000);
     second.ask('SET', 'a', 'local');
     second.ask('SAVE');
     second.advance(3000);
     second.machine.crash();
+    if (appendonly === 'no') {
+      // Without persistence, the RDB file may be older than the backup.
+      assertRefused(start(bucket, args, second), /Connection refused/);
+      bucket.isUnreachable = false;
+    }
     assert(start(bucket, args, second).isReady());
     assert.equal(second.ask('GET', 'a'), 'local');
   });
@@ -85,7 +92,7 @@ test('an empty server does not start unless it is sure that it has no backup', (
   const unmounted = '--backup-to /mnt/b --backup-name one --restore-from /mnt/b/one';
   assertRefused(start(bucket, unmounted), /Can't restore the backup: \/mnt\/b: No such file/);
   bucket.isUnreachable = true;
-  assertRefused(start(bucket, serviceOf('one')), /Can't restore the backup: Request to/);
+  assertRefused(start(bucket, serviceOf('one')), /Can't restore the backup: Connection refused/);
 });
 
 test('CONFIG REWRITE keeps the directives', () => {
