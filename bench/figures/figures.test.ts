@@ -84,8 +84,10 @@ test('the README leads with the embedded applications, whose figures are on the 
     })),
   );
   run.set('inline', { setting, measurements });
-  const readme = withReadmeFigures('<!-- figures:begin --><!-- figures:end -->', run);
-  const figures = readme.split('\n\n')[1].match(/[\d.]+×/g) ?? [];
+  const markers =
+    '<!-- speed:begin --><!-- speed:end --><!-- figures:begin --><!-- figures:end -->';
+  const [, lead] = withReadmeFigures(markers, run).split('\n\n');
+  const figures = lead.match(/[\d.]+×/g)?.slice(0, 4) ?? [];
   assert.deepEqual(figures, ['8.00×', '4.00×', '16.00×', '4.00×']);
   const [, section] = performancePage(run).split('\n## ');
   assert.match(section, /^Embedded applications/);

@@ -150,7 +150,8 @@ const absoluteHeadlines: readonly Headline[] = [
 
 /** Returns the README with the figures of this run. Each is also on the performance page. */
 export function withReadmeFigures(readme: string, run: Run): string {
-  return withFigures(readme, 'figures', `\n\n${readmeFigures(run)}\n\n`);
+  const withSpeed = withFigures(readme, 'speed', `\n\n${unwrapped(inlineFigures(run))}\n\n`);
+  return withFigures(withSpeed, 'figures', `\n\n${readmeFigures(run)}\n\n`);
 }
 
 function readmeFigures(run: Run): string {
@@ -158,7 +159,7 @@ function readmeFigures(run: Run): string {
   const [shortJob] = findIn(run, 'light', /^Short job: .* jobs$/);
   const { machine, software } = resultOf(run, usualSection.id).setting;
   const speedHeads = ['Speed by CPU time: above 1, Starling is faster', 'Against Redis'];
-  return unwrapped(`${inlineFigures(run)}${table(speedHeads, libraryRows(run))}
+  return unwrapped(`${table(speedHeads, libraryRows(run))}
 
 ${table(['Lower is better', 'Starling', 'Redis', 'Valkey'], absoluteRows(run))}
 
@@ -182,10 +183,12 @@ function inlineFigures(run: Run): string {
   });
   const { all, mean } = ratiosOn('two cores');
   const [low, high] = [Math.min(...all), Math.max(...all)].map(ratioText);
-  return `**With an \`inline\` database, ${all.length} applications run at ${ratioText(mean)}× the
-speed that they have with Redis** over loopback, on two cores${otherMachine(run, 'inline')}. That is
-the geometric mean, and the range is ${low}× to ${high}×. On one core, the mean is
-${ratioText(ratiosOn('one core').mean)}×. As a separate server, Starling compares as follows:\n\n`;
+  const [server] = findIn(run, 'applications', /^Geometric mean, long-running$/);
+  return `**With Starling inside, ${all.length} applications run at ${ratioText(mean)}× the speed
+that they have with Redis** over loopback, on two cores${otherMachine(run, 'inline')}. That is the
+geometric mean with \`inline\`, and the range is ${low}× to ${high}×. On one core, the mean is
+${ratioText(ratiosOn('one core').mean)}×. As a separate server, Starling has
+${ratioText(ratioToRedis(server))}× Redis's speed by CPU time, and [other costs](#performance).`;
 }
 
 function ratioToRedis(one: Measurement): number {

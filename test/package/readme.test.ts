@@ -50,7 +50,7 @@ test('each command of the README works', { skip: process.platform === 'win32' },
   const lines = commands.flatMap(([, , block]) => block.trim().split('\n'));
   for (const line of lines) {
     // The unit tests are a step of their own in CI.
-    if (line.startsWith('npm test ')) continue;
+    if (line.includes('&& npm test ')) continue;
     const [written, note = ''] = line.split(/ +# /);
     // A program that the package lacks must not be fetched from the registry.
     const command = written.replaceAll('7001', String(port)).replace('npx ', 'npx --no -- ');
