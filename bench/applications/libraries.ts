@@ -102,13 +102,9 @@ async function bullMq(at: Address, isCluster = false): Promise<Clients> {
 async function bull(at: Address, isCluster = false): Promise<Clients> {
   const clusters: Cluster[] = [];
   const connect = () =>
-    clusters[
-      clusters.push(new Cluster([socketOf(at)], { enableReadyCheck: false })) - 1
-    ] as never;
+    clusters[clusters.push(new Cluster([socketOf(at)], { enableReadyCheck: false })) - 1] as never;
   // The hash tag selects the node that has run BullMQ, as the single server has.
-  const options = isCluster
-    ? { prefix: '{mail}', createClient: connect }
-    : { redis: socketOf(at) };
+  const options = isCluster ? { prefix: '{mail}', createClient: connect } : { redis: socketOf(at) };
   const queue = new Bull('mail', options);
   const completed = new Arrivals();
   void queue.process(jobsInFlight, async () => 'sent');

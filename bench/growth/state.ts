@@ -45,7 +45,7 @@ export class State {
   static async build(server: Server, dimension: Dimension, size: number): Promise<State> {
     const state = new State(server, dimension, size);
     const names = await state.#client.run('COMMAND LIST');
-    state.#commands = new Set(names.toUpperCase().split('\r\n'));
+    for (const name of names.toUpperCase().split('\r\n')) state.#commands.add(name);
     for (const fixture of fixturesOf(dimension)) await state.#sendIfKnown(fixture, [0]);
     await state.#sendIfKnown(dimension.setup, [0]);
     await state.#sendIfKnown(dimension.add, state.#items(size));
