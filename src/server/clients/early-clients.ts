@@ -37,6 +37,7 @@ export class EarlyClients {
 
   /** Called when the data is loaded. */
   end(): void {
+    if (this.#waiting?.length === 0) this.#waiting = undefined;
     if (this.#waiting !== undefined) this.#server.platform.clock.soon(() => this.#release());
   }
 
