@@ -24,7 +24,12 @@ function configure({ engine: { config } }: TestSeries, name: string, value: stri
 
 /** Runs what `primary` has propagated on `replica`, and compares their data. */
 function assertReplicated(primary: TestSeries, replica: TestSeries): void {
-  for (const line of primary.feed()) assert.doesNotMatch(replica.show(line), /ERR|TSDB/, line);
+  for (const line of primary.feed()) {
+    // A payload may contain spaces.
+    const [, key, payload] = /^RESTORE (\S+) 0 (.*) REPLACE$/s.exec(line) ?? [];
+    if (payload === undefined) assert.doesNotMatch(replica.show(line), /ERR|TSDB/, line);
+    else assert.equal(replica.run('RESTORE', key, '0', payload, 'REPLACE'), 'OK');
+  }
   assert.equal(new Digester(replica.keyspace).dataSet(), new Digester(primary.keyspace).dataSet());
 }
 
