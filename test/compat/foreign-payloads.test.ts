@@ -131,5 +131,6 @@ test('a replica does not resume across a write that it would skip', { skip }, as
   await whileAway('HPEXPIREAT h 4000000000000 FIELDS 1 f');
   assert.equal(await info(primary, 'sync_full'), '1');
   await whileAway('LMOVEM l m LEFT LEFT');
-  assert.match(await info(primary, 'sync_reasons'), /unsupported_write=1/);
+  // Redis asks again if its password changes during a handshake.
+  assert.match(await info(primary, 'sync_reasons'), /unsupported_write=[1-9]/);
 });
