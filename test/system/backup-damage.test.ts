@@ -231,6 +231,10 @@ test("check reads a Raft group's settings, and restore says that it leaves them 
   const scratch = scratchDirectory(t);
   const backup = join(scratch, 'backup');
   await makeBackup(t, backup);
+  // Without records of its histories, all files of a directory belong together.
+  for (const record of readdirSync(join(backup, 'one'))) {
+    if (record.startsWith('.history_')) rmSync(join(backup, 'one', record));
+  }
   const name = settingsName({ atMs: Date.parse('2026-01-01'), group: '9d41c07e', term: 1 });
   const bytes = encodeSettings(name, '{}');
   writeFileSync(join(backup, 'one', name), bytes);
