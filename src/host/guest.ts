@@ -8,7 +8,7 @@ import { failure } from '../common/platform/failure.ts';
 import type { Host } from '../common/platform/host.ts';
 import type { Log } from '../common/platform/log.ts';
 import type { Platform } from '../common/platform/platform.ts';
-import { suggestCollection } from '../platforms/node/garbage-collector.ts';
+import { suggestCollection, withoutAborting } from '../platforms/node/garbage-collector.ts';
 import { nodePlatform } from '../platforms/node/platform.ts';
 import type { WorkingDirectory } from '../platforms/node/working-directory.ts';
 
@@ -38,6 +38,7 @@ function guestHost(real: Host, { exit, sharing }: GuestOptions): Host {
   return {
     ...real,
     sharing,
+    releaseMemory: (trims) => withoutAborting(() => real.releaseMemory(trims)),
     releaseMemorySoon: sharing === 'heap' ? suggestCollection : real.releaseMemorySoon,
     args: [],
     // Guests share a PID, also across threads, and can share a directory.

@@ -26,6 +26,18 @@ export function collectGarbage(): void {
   gc?.();
 }
 
+/**
+ * V8 ends an application after four collections in a row that leave its heap nearly full. Those
+ * that `collect` starts are not the application's, so they do not count.
+ */
+export function withoutAborting(collect: () => void): void {
+  const flag = 'detect-ineffective-gcs-near-heap-limit';
+  const isOn = !process.execArgv.includes(`--no-${flag}`);
+  attemptVoid(() => setFlagsFromString(`--no-${flag}`));
+  collect();
+  if (isOn) attemptVoid(() => setFlagsFromString(`--${flag}`));
+}
+
 /** Leaves the flag as it was, because the process may belong to an application. */
 function findCollector(): void {
   let found: unknown = globalThis.gc ?? runInNewContext('globalThis.gc');
