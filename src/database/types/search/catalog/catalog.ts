@@ -7,7 +7,8 @@
  *
  * Indexes belong to a database. FLUSHDB drops them, and SWAPDB moves them with their keys.
  */
-import { latin1, textBytesMax } from '../../../../common/base/bytes.ts';
+import { assert } from '../../../../common/base/assert.ts';
+import { latin1 } from '../../../../common/base/bytes.ts';
 import { Checksum } from '../../../../common/base/checksum.ts';
 import {
   type AuxiliaryKind,
@@ -24,6 +25,7 @@ import type { IndexDefinition } from '../schema/definition.ts';
 import { readIndexes } from '../storage/index-reader.ts';
 import { type StoredIndex, writeIndexes } from '../storage/index-writer.ts';
 import { commandsFor } from '../storage/rewrite.ts';
+import { covers, Directory } from './directory.ts';
 import type { Purge } from './purge.ts';
 import type { Scan } from './scan.ts';
 import { subsetKeys } from './subset.ts';
@@ -59,6 +61,8 @@ export interface IndexEntry extends StoredIndex {
    */
   usedMs: number | undefined;
   indexingUs: number;
+  /** What the definition and the synonyms add to the catalog's `textBytes`. */
+  textBytes: number;
 }
 
 /** The estimated heap sizes of an empty index and of each of its fields. */
@@ -67,7 +71,7 @@ const fieldBytes = 512;
 /** The estimated heap size of a string, without its characters. */
 const stringBytes = 32;
 
-const definitionSizes = new WeakMap<IndexDefinition, number>();
+const noEntries: readonly IndexEntry[] = [];
 
 export function catalogOf({ auxiliary }: Keyspace): Catalog {
   return auxiliary.of(auxiliaryKind('ft_index0') as AuxiliaryKind<Catalog>);
@@ -83,6 +87,9 @@ export class Catalog implements AuxiliaryState, KeyObserver {
    * newest definitions (cluster/stamp.ts). It is 0 on a standalone server.
    */
   version = 0;
+  /** The memory of the strings in all definitions, aliases and synonyms. */
+  textBytes = 0;
+  readonly #directories = new Map<number, Directory>();
   readonly #keyspace: Keyspace;
   readonly #cursors: Cursors;
 
@@ -113,28 +120,24 @@ export class Catalog implements AuxiliaryState, KeyObserver {
     return this.entries.some(({ content }) => content?.reclaim() === true);
   }
 
-  /** The memory of the strings in all definitions, aliases and synonyms. */
-  get textBytes(): number {
-    let bytes = 0;
-    for (const { aliases, definition, synonyms } of this.entries) {
-      bytes += definitionBytes(definition) + synonyms.bytes;
-      for (const alias of aliases) bytes += stringBytes + alias.length;
-    }
-    return bytes;
+  in(database: number): IndexEntry[] {
+    return [...(this.#directories.get(database)?.names.values() ?? [])];
   }
 
-  in(database: number): IndexEntry[] {
-    return this.entries.filter((entry) => entry.database === database);
+  has(entry: IndexEntry): boolean {
+    return this.named(entry.database, entry.definition.name) === entry;
   }
 
   named(database: number, name: string): IndexEntry | undefined {
-    return this.entries.find(
-      (entry) => entry.database === database && entry.definition.name === name,
-    );
+    return this.#directories.get(database)?.names.get(name);
   }
 
   aliased(database: number, alias: string): IndexEntry | undefined {
-    return this.entries.find((entry) => entry.database === database && entry.aliases.has(alias));
+    return this.#directories.get(database)?.aliases.get(alias);
+  }
+
+  covering(database: number, key: Uint8Array, start: number, end: number): readonly IndexEntry[] {
+    return this.#directories.get(database)?.covering(key, start, end) ?? noEntries;
   }
 
   /** An index's name takes precedence over an alias. */
@@ -154,18 +157,57 @@ export class Catalog implements AuxiliaryState, KeyObserver {
       uses: 0,
       usedMs: undefined,
       indexingUs: 0,
+      textBytes: 0,
     };
+    const directory = this.#directories.get(database) ?? new Directory();
+    this.#directories.set(database, directory);
+    // A file can give one alias to two indexes. The first keeps it.
+    for (const alias of entry.aliases) {
+      if (directory.aliases.has(alias)) entry.aliases.delete(alias);
+      else this.textBytes += stringBytes + alias.length;
+    }
+    directory.add(entry);
+    this.recount(entry);
     this.entries = [...this.entries, entry];
     this.#keyspace.observers.add(this);
     return entry;
   }
 
+  /** Updates `textBytes` after a change to an index's fields or synonyms. */
+  recount(entry: IndexEntry): void {
+    const bytes = definitionBytes(entry.definition) + entry.synonyms.bytes;
+    this.textBytes += bytes - entry.textBytes;
+    entry.textBytes = bytes;
+  }
+
+  /** Gives an alias to an index, and takes it from any other. */
+  setAlias(entry: IndexEntry, alias: string): void {
+    this.deleteAlias(entry.database, alias);
+    entry.aliases.add(alias);
+    this.#directories.get(entry.database)!.aliases.set(alias, entry);
+    this.textBytes += stringBytes + alias.length;
+  }
+
+  /** Returns false if there is no such alias. */
+  deleteAlias(database: number, alias: string): boolean {
+    if (this.aliased(database, alias)?.aliases.delete(alias) !== true) return false;
+    this.#directories.get(database)!.aliases.delete(alias);
+    this.textBytes -= stringBytes + alias.length;
+    return true;
+  }
+
   drop(dropped: readonly IndexEntry[]): void {
+    if (dropped.length === 0) return;
     for (const entry of dropped) {
+      assert(this.has(entry), 'only an index of the catalog is dropped');
+      this.#directories.get(entry.database)!.remove(entry);
+      this.textBytes -= entry.textBytes;
+      for (const alias of entry.aliases) this.textBytes -= stringBytes + alias.length;
       entry.subset = undefined;
       discardContent(entry);
     }
-    this.entries = this.entries.filter((entry) => !dropped.includes(entry));
+    const gone = new Set(dropped);
+    this.entries = this.entries.filter((entry) => !gone.has(entry));
     if (this.entries.length === 0) this.#keyspace.observers.remove(this);
   }
 
@@ -230,11 +272,8 @@ export class Catalog implements AuxiliaryState, KeyObserver {
 
   /** Records the keys that join a subset before its build starts. The indexer does all else. */
   changed(database: number, key: Uint8Array, start: number, end: number): void {
-    for (const entry of this.entries) {
-      if (entry.subset === undefined || entry.content !== undefined) continue;
-      if (entry.database === database && covers(entry, key, start, end)) {
-        entry.subset.push(latin1(key, start, end));
-      }
+    for (const { content, subset } of this.covering(database, key, start, end)) {
+      if (content === undefined) subset?.push(latin1(key, start, end));
     }
   }
 
@@ -243,10 +282,14 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   }
 
   swapping(database: number, other: number): void {
-    for (const entry of this.entries) {
-      if (entry.database === database) entry.database = other;
-      else if (entry.database === other) entry.database = database;
-    }
+    const [first, second] = [database, other].map((one) => this.#directories.get(one));
+    this.#place(first, other);
+    this.#place(second, database);
+  }
+
+  #place(directory: Directory | undefined, database: number): void {
+    this.#directories.set(database, directory ?? new Directory());
+    for (const entry of this.in(database)) entry.database = database;
   }
 
   loaded(): void {
@@ -254,20 +297,14 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   }
 }
 
-/**
- * Returns the memory of a definition's strings. The result is cached, because the `maxmemory` check
- * needs it often.
- */
+/** Returns the memory of a definition's strings. */
 function definitionBytes(definition: IndexDefinition): number {
-  let bytes = definitionSizes.get(definition);
-  if (bytes !== undefined) return bytes;
-  bytes = 0;
+  let bytes = 0;
   for (const part of [definition, ...definition.fields]) {
     for (const value of Object.values(part).flat()) {
       if (typeof value === 'string') bytes += stringBytes + value.length;
     }
   }
-  definitionSizes.set(definition, bytes);
   return bytes;
 }
 
@@ -281,19 +318,4 @@ export function discardContent(entry: IndexEntry): void {
   entry.content = undefined;
   entry.scan = undefined;
   entry.purge = undefined;
-}
-
-/**
- * Returns true if the key starts with one of the index's prefixes. Very long keys are never
- * indexed.
- */
-export function covers(entry: IndexEntry, key: Uint8Array, start: number, end: number): boolean {
-  if (end - start > textBytesMax) return false;
-  for (const prefix of entry.definition.prefixes) {
-    if (prefix.length > end - start) continue;
-    let i = 0;
-    while (i < prefix.length && prefix.charCodeAt(i) === key[start + i]) i++;
-    if (i === prefix.length) return true;
-  }
-  return false;
 }

@@ -187,6 +187,7 @@ function alter(ctx: Context, form: Form): void {
   checkDefinitionSize(ctx);
   indexerOf(ctx.engine).settle();
   entry.definition = definition;
+  indexerOf(ctx.engine).catalog.recount(entry);
   entry.content?.addFields();
   reindex(ctx, entry, skipsScan);
   succeed(ctx, 'FT._ALTERIFNX');
@@ -282,7 +283,7 @@ function addAlias(ctx: Context, form: Form): void {
   if (owner !== undefined && (form === 'strict' || owner !== entry))
     refuse('INDEX_EXISTS', 'Alias already exists');
   checkDefinitionSize(ctx);
-  entry.aliases.add(alias);
+  if (owner === undefined) indexerOf(ctx.engine).catalog.setAlias(entry, alias);
   succeed(ctx, 'FT._ALIASADDIFNX');
 }
 
@@ -291,8 +292,7 @@ function updateAlias(ctx: Context): void {
   const alias = ctx.args.text(1);
   const entry = aliasTarget(ctx);
   checkDefinitionSize(ctx);
-  indexerOf(ctx.engine).catalog.aliased(ctx.db.index, alias)?.aliases.delete(alias);
-  entry.aliases.add(alias);
+  indexerOf(ctx.engine).catalog.setAlias(entry, alias);
   succeed(ctx, 'FT.ALIASUPDATE');
 }
 
@@ -311,7 +311,7 @@ function aliasTarget({ args, db, engine }: Context): IndexEntry {
 function deleteAlias(ctx: Context, form: Form): void {
   const { catalog } = indexerOf(ctx.engine);
   const alias = ctx.args.text(1);
-  if (catalog.aliased(ctx.db.index, alias)?.aliases.delete(alias) === true) {
+  if (catalog.deleteAlias(ctx.db.index, alias)) {
     succeed(ctx, 'FT._ALIASDELIFX');
   } else if (form === 'lenient') {
     ctx.reply.ok();
@@ -350,6 +350,7 @@ function updateSynonyms(ctx: Context): void {
   checkDefinitionSize(ctx, words.length * group.length);
   indexerOf(ctx.engine).settle();
   for (const word of words) entry.synonyms.add(word, group);
+  indexerOf(ctx.engine).catalog.recount(entry);
   reindex(ctx, entry, skipsScan);
   succeed(ctx, 'FT.SYNUPDATE');
 }

@@ -18,7 +18,7 @@ import { endId } from '../index/reader.ts';
 import { SearchIndex } from '../index/search-index.ts';
 import { searchSettings } from '../settings.ts';
 import { buildRoom, exceedsLimit } from './build-room.ts';
-import { type Catalog, catalogOf, covers, discardContent, type IndexEntry } from './catalog.ts';
+import { type Catalog, catalogOf, discardContent, type IndexEntry } from './catalog.ts';
 import { keyRefused } from './permissions.ts';
 import { Purge, type PurgeOptions } from './purge.ts';
 import { annotatePurge } from './purge-annotation.ts';
@@ -96,7 +96,7 @@ class Indexer implements KeyObserver {
   }
 
   changed(database: number, key: Uint8Array, start: number, end: number): void {
-    if (!this.#isCovered(database, key, start, end)) return;
+    if (this.catalog.covering(database, key, start, end).length === 0) return;
     const name = latin1(key, start, end);
     const at = database === this.#database ? this.#queued.lastIndexOf(name) : -1;
     if (at >= 0) this.#queued.splice(at, 1);
@@ -124,8 +124,7 @@ class Indexer implements KeyObserver {
     const settings = searchSettings({ engine: this.#engine });
     for (const key of this.#queued) {
       const bytes = latin1Bytes(key);
-      for (const entry of this.catalog.entries) {
-        if (entry.database !== this.#database || !covers(entry, bytes, 0, bytes.length)) continue;
+      for (const entry of this.catalog.covering(this.#database, bytes, 0, bytes.length)) {
         if (entry.content === undefined) entry.subset?.push(key);
         else entry.content.update(key, settings);
         if (isLowOnIds(entry)) discardContent(entry);
@@ -379,7 +378,7 @@ class Indexer implements KeyObserver {
   #wake(): void {
     for (const entry of this.#awaited) {
       const isPending = !isCurrent(entry) && buildRoom(this.#engine, entry) !== 'stopped';
-      if (isPending && this.catalog.entries.includes(entry)) continue;
+      if (isPending && this.catalog.has(entry)) continue;
       this.#awaited.delete(entry);
       this.#engine.waits.retry('index');
     }
@@ -391,13 +390,6 @@ class Indexer implements KeyObserver {
     const endUs = monotonicUs() + sliceUs;
     let steps = 0;
     return () => ++steps >= sliceStepsMax || monotonicUs() >= endUs;
-  }
-
-  #isCovered(database: number, key: Uint8Array, start: number, end: number): boolean {
-    for (const entry of this.catalog.entries) {
-      if (entry.database === database && covers(entry, key, start, end)) return true;
-    }
-    return false;
   }
 }
 

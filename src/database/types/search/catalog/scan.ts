@@ -6,7 +6,8 @@
 import { latin1 } from '../../../../common/base/bytes.ts';
 import type { Keyspace } from '../../../../storage/keyspace/keyspace.ts';
 import { keyAt, keyLength } from '../../../../storage/structures/record.ts';
-import { covers, type IndexEntry } from './catalog.ts';
+import type { IndexEntry } from './catalog.ts';
+import { covers } from './directory.ts';
 
 const keysPerStep = 16;
 

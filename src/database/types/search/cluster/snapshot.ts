@@ -145,7 +145,7 @@ function complete(ctx: Context, index: IndexSnapshot, skipsScan: boolean): void 
     // Add the alias directly instead of with FT.ALIASADD. That command refuses an alias that is
     // also an index name. The snapshot can contain such an alias, because an index with the same
     // name may have been created after the alias.
-    entry.aliases.add(alias);
+    catalog.setAlias(entry, alias);
     ctx.engine.propagation.replace(database, ['FT._ALIASADDIFNX', alias, name]);
   }
   // If this shard receives the index only after FT.CREATE has finished, scan the keys despite
