@@ -33,6 +33,12 @@ const answers = { unknown: -1, deleted: 1, referenced: 2 } as const;
 
 const id = new Id();
 const name = new Element();
+/**
+ * The position of the group that last kept an entry from being deleted. The next search starts
+ * there, so that the groups that acknowledge an entry one after another are not all checked each
+ * time. It affects no result.
+ */
+let laggardAt = 0;
 
 /** XDELEX key [KEEPREF | DELREF | ACKED] IDS count id [id ...] */
 export function xdelex(ctx: Context): void {
@@ -119,10 +125,14 @@ function remove(ctx: Context, ref: number, each: Id, policy: ReferencePolicy): n
 function isSettled({ keyspace }: Context, ref: number, each: Id): boolean {
   const { arena, values } = keyspace;
   const list = arena.i32(rootOf(arena, ref), streamWords.groups);
-  for (let i = 0; i < blockCount(arena, list); i++) {
-    const group = blockIn(arena, list, i);
-    if (idAt(arena, group, groupWords.lastId, id).compare(each) < 0) return false;
-    if (values.streams.groups.findPending(group, each) !== 0) return false;
+  const count = blockCount(arena, list);
+  for (let i = 0; i < count; i++) {
+    const at = (laggardAt + i) % count;
+    const group = blockIn(arena, list, at);
+    const hasRead = idAt(arena, group, groupWords.lastId, id).compare(each) >= 0;
+    if (hasRead && values.streams.groups.findPending(group, each) === 0) continue;
+    laggardAt = at;
+    return false;
   }
   return true;
 }
