@@ -119,8 +119,10 @@ export class SimBucket {
       return refusal(403, 'ObjectLockedByBucketPolicy');
     if (method === 'PUT') {
       const stored = body.slice();
-      if (this.damages > 0) stored[stored.length >> 1] ^= 1;
-      this.damages = Math.max(0, this.damages - 1);
+      if (this.damages > 0 && stored.length > 0) {
+        stored[stored.length >> 1] ^= 1;
+        this.damages--;
+      }
       this.files.set(key, stored);
     }
     if (method === 'DELETE') this.files.delete(key);

@@ -221,6 +221,9 @@ test('a failing, slow bucket with a skewed clock still receives the whole backup
     startWith(other, bucket, '--restore-from', 's3://bucket');
     assert.equal(digestOf(other), digest, `seed ${seed}`);
     bucket.faults = 0;
+    // The server returns without data, so the upload is that of another history.
+    server.machine.clockSkewMs = 25 * 3_600_000;
+    bucket.skewMs += server.machine.clockSkewMs;
     startWith(server, bucket, ...args);
     server.advance(20_000);
     assert.equal(bucket.uploads.size, 0, 'parts of an upload that was cut off are removed');
@@ -314,12 +317,13 @@ test('a backup damaged in the store is detected, removed and replaced', () => {
   const server = new SimServer(1);
   startWith(server, bucket, '--backup-to', 's3://bucket');
   bucket.damages = 1;
-  server.advance(2000);
-  assert.equal(bucket.files.size, 0);
+  const snapshots = (): string[] => [...bucket.files.keys()].filter((key) => key.endsWith('.rdb'));
+  server.advance(3000);
+  assert.equal(snapshots().length, 0);
   const reported = server.machine.lines.some((line) => line.includes("it can't be read back"));
   assert(reported, server.machine.lines.at(-1));
   server.advance(10_000);
-  assert.equal(bucket.files.size, 1);
+  assert.equal(snapshots().length, 1);
   assert.match(String(server.ask('INFO', 'persistence')), /backup_last_verified_time:[1-9]/);
 });
 

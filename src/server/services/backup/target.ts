@@ -14,6 +14,7 @@
  */
 
 import { latin1Bytes } from '../../../common/base/bytes.ts';
+import { dayMs } from '../../../common/base/calendar.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import { slotRangesText } from '../../../topologies/cluster/slot-migration/slot-ranges.ts';
 import { backupFiles } from './catalog.ts';
@@ -23,7 +24,7 @@ import { Membership, writerDigits } from './history/membership.ts';
 import { RivalWatch } from './history/rival-watch.ts';
 import type { BackupHost } from './host.ts';
 import { changesUpTo, hasSnapshot, listBack, listSome, nameFrom } from './listing.ts';
-import { type BackupFile, type ChangesFile, handoverName, slotsName } from './names.ts';
+import { type BackupFile, type ChangesFile, handoverName, slotsName, timeOfName } from './names.ts';
 import { Pruner } from './pruning/pruner.ts';
 import { nameLine } from './segment.ts';
 import type { BackupStore, StoredFile } from './store.ts';
@@ -144,13 +145,13 @@ export class Target {
         return;
       }
       this.learn(stored, beganMs);
-      // Remove the remains of interrupted uploads, unless another server might be uploading. A
-      // failure is ignored, because not every store can list incomplete uploads and no backup
-      // depends on the cleanup.
+      // Remove the remains of interrupted uploads, unless another server might be uploading. Those
+      // of another history must be a day old. A failure is ignored, because not every store can
+      // list incomplete uploads and no backup depends on the cleanup.
       if (isFirst && !this.isCovered(engine.keyspace.nowMs))
         this.store.tidy(
           this.directory,
-          (name) => this.history.owns(name),
+          (name) => this.history.owns(name) || (timeOfName(name) ?? beganMs) < beganMs - dayMs,
           () => done(undefined),
         );
       else done(undefined);
