@@ -83,8 +83,10 @@ function install(): Watch {
   net.Socket.prototype.connect = new Proxy(net.Socket.prototype.connect, {
     apply(connect, socket: Socket, args) {
       const target = targetOf(args);
+      // Node's `connect` resets the socket's `write`, so the guard comes second.
+      Reflect.apply(connect, socket, args);
       if (!watch.intended.delete(target.name)) guard(socket, target, watch);
-      return Reflect.apply(connect, socket, args);
+      return socket;
     },
   });
   return watch;

@@ -102,7 +102,7 @@ test("stack traces name the lines of Starling's sources", async () => {
   const { stack } = await require('starling')
     .startServer({ port: -1 })
     .catch((error) => error);
-  expect(stack).toMatch(/src.testkit.index\.ts:\d+/);
+  expect(stack).toMatch(/src.api.testkit.index\.ts:\d+/);
 });
 
 test('fake timers end a blocking command and cause expiry events', async () => {
