@@ -102,13 +102,23 @@ async function runTool(environment: Variables, ...args: string[]): Promise<strin
   return (await promisify(execFile)(process.execPath, [tool, ...args], { env })).stdout;
 }
 
+/** A server that starts with these files continues a backup from before histories had records. */
+async function directoryWithData(t: TestContext): Promise<string> {
+  const directory = scratchDirectory(t);
+  const { port, program } = await startServer(t, [], { directory });
+  (await Client.connect(t, port)).send('SHUTDOWN', 'SAVE');
+  await program.end();
+  return directory;
+}
+
 async function multipartRoundTrip(t: TestContext, bucket: Bucket): Promise<void> {
   const environment = { ...bucket.environment, ...rootKeys };
   const old = 'locked/one/2001-01-01T00-00-00.000Z-00000000-0-0.rdb';
   await bucket.send({ method: 'PUT', key: old, body: Buffer.from('old') });
   const keepOne = ['hourly', 'daily', 'monthly'].flatMap((one) => [`--backup-keep-${one}`, '0']);
   const args = [...backingUp('locked'), ...keepOne, '--backup-changes-every', '1'];
-  const { port, program } = await startServer(t, args, { environment });
+  const directory = await directoryWithData(t);
+  const { port, program } = await startServer(t, args, { directory, environment });
   const client = await Client.connect(t, port);
   await program.line('Backup done');
   await client.run('DEBUG', 'POPULATE', '60', 'key', '100000');
@@ -134,7 +144,8 @@ async function indexedPruning(t: TestContext, { environment, send }: Bucket): Pr
   for (const name of files.flatMap((file) => [snapshotName(file), changesName(file)]))
     await send({ method: 'PUT', key: `aged/one/${name}`, body: Buffer.from('old') });
   const list = () => send({ method: 'GET', key: '', query: { 'list-type': '2', prefix: 'aged/' } });
-  const options = { environment: { ...environment, ...rootKeys } };
+  const directory = await directoryWithData(t);
+  const options = { directory, environment: { ...environment, ...rootKeys } };
   const entry = `.index/${stamp(times[0] + 1)}_${stamp(times[1])}`;
   const first = await startServer(t, backingUp('aged'), options);
   await until(async () => (await list()).includes(entry));

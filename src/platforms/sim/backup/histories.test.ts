@@ -79,6 +79,8 @@ for (const outageSeconds of [0, 86_400]) {
       const server = write(site, site.start(durable), text);
       assert.equal(server.info('backup_changes_status'), 'ok');
       seconds.push(secondText(Math.floor(site.world.wallMs / 1000) - 2));
+      server.ask('SET', 'later', text);
+      site.live(3);
       server.machine.crash();
       site.live(outageSeconds);
     }
@@ -203,7 +205,10 @@ test('a server continues a backup that has no records', () => {
   for (const name of [...site.bucket.files.keys()].filter(isRecord)) site.bucket.files.delete(name);
   assert.equal(restored(site), 'a');
   server.start(({ disk }) => assert.equal(disk.unlinkNow('.dump.rdb.history'), undefined));
-  write(site, server, 'b').machine.crash();
+  write(site, server, 'b');
+  // Without their record, its own files look like another server's for two minutes.
+  site.live(130);
+  server.machine.crash();
   write(site, site.start(durable), 'c');
   assert.equal(restored(site), 'abc');
 });
@@ -250,7 +255,7 @@ test('it loads its own RDB file if that is newer, and always one that was copied
   assert.equal(write(site, server.start(), 'c').ask('GET', 'log'), 'abc');
   server.machine.stop();
   server.start((platform) => {
-    const path = `${platform.host.currentDirectory()}/dump.rdb`;
+    const path = '/dump.rdb';
     putFile(platform, path, other.machine.disk.contentOf(path) as Uint8Array);
     server.machine.disk.setModified(path, site.world.wallMs - 60_000);
   });

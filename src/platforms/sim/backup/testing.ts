@@ -3,6 +3,7 @@ import { assert } from '../../../common/base/assert.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import type { RequestWord } from '../../../common/resp/request-writer.ts';
+import { pathIn } from '../../../database/persistence/rdb-file.ts';
 import type { Server } from '../../../server/server.ts';
 import { start } from '../../../server/startup.ts';
 import type { Answer } from '../answer.ts';
@@ -115,7 +116,7 @@ export class SiteServer {
     const { disk } = this.machine;
     const names = disk.readDirectory(directory);
     assert(!(names instanceof Failure), 'site: the directory exists');
-    for (const path of names.map((name) => `${directory}/${name}`)) {
+    for (const path of names.map((name) => pathIn(directory, name))) {
       if (disk.kindOf(path) === 'directory') this.copyTo(platform, path);
       else putFile(platform, path, disk.contentOf(path) ?? new Uint8Array(0));
     }

@@ -86,7 +86,8 @@ for (const [outcome, hangMs, isPromoted] of [
     client.ask(primary.machine.address, ['SET', firstShardKey, 'kept'], (reply) => {
       answer = textOf(reply);
     });
-    cluster.advance(hangMs);
+    // The winner syncs its `nodes.conf` twice, and each call waits for the whole stall.
+    cluster.advance(2 * hangMs);
     cluster.settle();
     assert.match(answer, isPromoted ? /^MOVED/ : /^OK/);
     assert.equal(isPrimary(replica), isPromoted);

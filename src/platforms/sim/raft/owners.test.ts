@@ -84,7 +84,14 @@ test('the state machine fails its waiters when it gives up the data set', () => 
 });
 
 test('the shared settings recognize a setting of a later release', () => {
-  assert.equal(new SharedSettings(hostWith({})).unknownIn([['future', '1']]), "'future'");
+  const settings = new SharedSettings(hostWith({}));
+  assert.equal(
+    settings.unknownIn([
+      ['version', '2'],
+      ['future', '1'],
+    ]),
+    "'future'",
+  );
 });
 
 test('snapshots allow a log of twice the threshold', () => {
