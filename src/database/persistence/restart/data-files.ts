@@ -104,8 +104,9 @@ export class DataFiles {
   preview(): FileChoice {
     const { config } = this.#server;
     const found = this.#found;
-    const isVolatile = config.isGiven('appendonly') && config.savePoints().length === 0;
-    const choice = chooseFile(found, config.bool('appendonly'), isVolatile);
+    const stated = config.savePoints().length === 0 ? 'both' : 'aof';
+    const off = config.isGiven('appendonly') ? stated : 'nothing';
+    const choice = chooseFile(found, config.bool('appendonly'), off);
     const isLogged = choice.loads === 'aof' && found.rdb?.fingerprint === this.loggedRdb;
     return isLogged ? { ...choice, isOtherUnique: false } : choice;
   }

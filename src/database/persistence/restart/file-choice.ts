@@ -44,9 +44,15 @@ export interface FileChoice {
   readonly isOtherUnique: boolean;
 }
 
-/** `isVolatile` is true if the configuration states that there are no snapshots and no AOF. */
-export function chooseFile(found: FoundFiles, appendOnly: boolean, isVolatile = false): FileChoice {
-  const choice = appendOnly ? withAofEnabled(found) : withAofDisabled(found, isVolatile);
+/** What a configuration without the AOF turns off explicitly. `both` includes the snapshots. */
+export type TurnedOff = 'nothing' | 'aof' | 'both';
+
+export function chooseFile(
+  found: FoundFiles,
+  appendOnly: boolean,
+  off: TurnedOff = 'aof',
+): FileChoice {
+  const choice = appendOnly ? withAofEnabled(found) : withAofDisabled(found, off);
   const overrules = (choice.loads === 'aof') !== appendOnly;
   assert(overrules === (choice.because !== undefined), 'file choice: an exception is explained');
   if (overrules && found.rdb !== undefined && found.aof?.isUnused === false) {
@@ -139,7 +145,7 @@ function withAofEnabled(found: FoundFiles): FileChoice {
   return { loads: 'aof', isOtherUnique: !isContained && !rdb.isEmpty };
 }
 
-function withAofDisabled(found: FoundFiles, isVolatile: boolean): FileChoice {
+function withAofDisabled(found: FoundFiles, off: TurnedOff): FileChoice {
   const { aof, rdb } = found;
   const record = validRecord(found);
   if (aof === undefined || aof.isUnused) return { loads: 'rdb', isOtherUnique: false };
@@ -150,8 +156,11 @@ function withAofDisabled(found: FoundFiles, isVolatile: boolean): FileChoice {
     const because = 'CONFIG SET had enabled it, and it is newer than the RDB file';
     return { loads: 'aof', because, isOtherUnique: true };
   }
-  if (rdb === undefined && !isVolatile && !isRetired(found, aof)) {
+  if (rdb === undefined && off !== 'both' && !isRetired(found, aof)) {
     return { loads: 'aof', because: 'there is no RDB file', isOtherUnique: false };
+  }
+  if (off === 'nothing' && relation === 'aof-newer' && record && !isRestored(rdb, record)) {
+    return { loads: 'aof', because: 'it is newer than the RDB file', isOtherUnique: false };
   }
   // Changing `appendonly` to `no` is the usual way to go back to a snapshot.
   return { loads: 'rdb', isOtherUnique: true };

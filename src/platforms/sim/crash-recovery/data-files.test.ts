@@ -9,10 +9,14 @@ import { putFile, SimServer, startOnMachine } from '../testing.ts';
 
 class Node extends SimServer {
   /** Kills the server if it runs, starts it with a save point, and returns its key count. */
-  restart(appendonly: 'yes' | 'no', prepare?: (platform: Platform) => undefined): unknown {
+  restart(
+    appendonly: 'yes' | 'no' | 'omitted',
+    prepare?: (platform: Platform) => undefined,
+  ): unknown {
     if (this.machine.isRunning) this.machine.stop();
     this.machine.lines.length = 0;
-    this.start(['--save', '3600 1', '--appendonly', appendonly], prepare);
+    const stated = appendonly === 'omitted' ? [] : ['--appendonly', appendonly];
+    this.start(['--save', '3600 1', ...stated], prepare);
     assert(this.isReady(), this.log);
     return this.ask('DBSIZE');
   }
@@ -329,6 +333,17 @@ test('an AOF that is the only file is loaded and written, although appendonly is
   node.fill(30);
   node.ask('SHUTDOWN');
   assert.deepEqual([node.restart('no'), node.restart('yes')], [30, 30]);
+});
+
+test('a newer AOF is loaded if appendonly is omitted, unless the RDB file was put back', () => {
+  const node = nodeWith(10, 'yes');
+  node.ask('SAVE');
+  for (const keys of [20, 30]) {
+    node.fill(keys);
+    assert.equal(node.restart('omitted'), keys);
+  }
+  assert.equal(node.restart('yes'), 30);
+  assert.equal(node.restart('omitted', copyIn(node.content('/dump.rdb'))), 10);
 });
 
 test('an AOF that the operator has given up is not loaded, even if it is the only file', () => {
