@@ -17,6 +17,7 @@ import {
   placeOf,
 } from '../database/engine/config/config-file.ts';
 import type { Context } from '../database/engine/context.ts';
+import { fail } from '../database/engine/reply-error.ts';
 import { type AclFileText, ownAclFile } from '../topologies/raft/clients/acl-files.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -55,7 +56,13 @@ export class ServerAcl implements AclMachine {
   }
 
   save(): boolean {
-    const { config, engine, log, raft } = this.#server();
+    const { config, engine, log, raft, rereadConfiguration } = this.#server();
+    if (!engine.acl.users.admits(rereadConfiguration?.().config.text('requirepass') ?? '')) {
+      fail(
+        'ERR The server would not start again, because its configuration has another ' +
+          'requirepass. Run CONFIG REWRITE or correct that directive, and then ACL SAVE',
+      );
+    }
     const failed = this.#disk().replaceTextNow(config.text('aclfile'), engine.acl.users.text);
     if (failed === undefined) {
       raft?.settings.ownConfiguration.written({ users: engine.acl.users });

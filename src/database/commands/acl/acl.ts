@@ -33,6 +33,7 @@ export interface AclMachine {
    * file is configured.
    */
   load(ctx: Context): string | false | undefined;
+  /** Returns false if writing fails. Throws a reply error if the file would stop the next start. */
   save(): boolean;
 }
 

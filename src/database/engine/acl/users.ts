@@ -114,6 +114,13 @@ export class Users implements UserHost {
     return !user.require(this.#requiredPassword) || user.text !== this.default.text;
   }
 
+  /** True if a server could start with this `requirepass` and the default user's line; see (2). */
+  admits(password: string): boolean {
+    const user = this.#new(defaultName);
+    user.become(this.default);
+    return user.require(password);
+  }
+
   /** True if the default user is the one that `requirepass` gives without a `user` line. */
   get hasImpliedDefault(): boolean {
     return this.default.text === this.#freeUser().text;
@@ -167,8 +174,9 @@ export class Users implements UserHost {
   /** Like `read`, for the file that `aclfile` names; see (2). */
   readFile(text: string, path: string, passwordPlace?: string): AclFile | string {
     const file = this.read(text, path);
-    if (typeof file === 'string' || this.hasReplacedPassword) return file;
+    if (typeof file === 'string') return file;
     if (file.users.get(defaultName)?.require(this.#requiredPassword) !== false) return file;
+    if (this.hasReplacedPassword) return file;
     const at = wordsOf(text).findIndex(([word, name]) => word === 'user' && name === defaultName);
     return passwordConflict(`${path}:${at + 1}`, passwordPlace);
   }

@@ -113,6 +113,25 @@ test('ACL LOAD keeps the password of requirepass', () => {
   assert.equal(accepted(node), 'new-secret');
 });
 
+test('ACL LOAD does not remove the password after a rotation', () => {
+  const node = started(`aclfile ${aclFile}\nrequirepass old-secret\n`, { [aclFile]: written() });
+  node.ask('AUTH', 'old-secret');
+  assert.equal(node.ask('ACL', 'SETUSER', 'default', '>new-secret', '<old-secret'), 'OK');
+  assert.equal(node.ask('ACL', 'LOAD'), 'OK');
+  assert.equal(accepted(node), 'old-secret');
+});
+
+test('ACL SAVE refuses to write a file that would stop the next start', () => {
+  const node = started(`aclfile ${aclFile}\nrequirepass old-secret\n`, { [aclFile]: written() });
+  node.ask('AUTH', 'old-secret');
+  assert.equal(node.ask('ACL', 'SAVE'), 'OK');
+  assert.equal(node.ask('CONFIG', 'SET', 'requirepass', 'new-secret'), 'OK');
+  assert.match(String(node.ask('ACL', 'SAVE')), /^-ERR .* Run CONFIG REWRITE/);
+  assert.equal(node.ask('CONFIG', 'REWRITE'), 'OK');
+  assert.equal(node.ask('ACL', 'SAVE'), 'OK');
+  assert.equal(accepted(restarted(node)), 'new-secret');
+});
+
 test('a Sentinel keeps its login to its peers when ACL rules replace its own password', () => {
   const node = started('requirepass old-secret\n', {}, ['--sentinel']);
   node.ask('AUTH', 'old-secret');
