@@ -277,29 +277,45 @@ test('what no configuration states any longer is removed, except for passwords',
   assert.equal(ask('CONFIG GET maxmemory'), `OK,maxmemory,${2 ** 30}`);
 });
 
-for (const command of ['ACL SAVE', 'ACL LOAD']) {
-  test(`a user that one member's file got with ${command} is removed with its line`, () => {
-    const group = new Group(11, { args: ['--aclfile', '/users.acl'], starts: false });
-    for (const member of group.members) {
-      writeAclFile(member, '');
-      member.boot();
-    }
-    group.settle();
-    const [member] = group.followers;
-    writeAclFile(member, 'user app on nopass\n');
-    runOn(group, member, 'ACL SETUSER app on nopass', command, 'ACL SETUSER other on');
-    group.advance(4000);
-    assert.deepEqual(group.ask(group.leader, 'ACL', 'USERS'), ['app', 'default', 'other']);
+function groupWithAclFiles(): Group {
+  const group = new Group(11, { args: ['--aclfile', '/users.acl'], starts: false });
+  for (const member of group.members) {
     writeAclFile(member, '');
-    restart(group, member);
-    group.advance(4000);
-    assert.deepEqual(group.ask(group.leader, 'ACL', 'USERS'), ['default', 'other']);
-    runOn(group, member, 'ACL SETUSER app on nopass');
-    restart(group, member);
-    group.advance(4000);
-    assert.deepEqual(group.ask(group.leader, 'ACL', 'USERS'), ['app', 'default', 'other']);
-  });
+    member.boot();
+  }
+  group.settle();
+  return group;
 }
+
+function usersAfterRestart(group: Group, member: Group['leader']): unknown {
+  writeAclFile(member, '');
+  restart(group, member);
+  group.advance(4000);
+  return group.ask(group.leader, 'ACL', 'USERS');
+}
+
+test("a user that one member's file got with ACL LOAD is removed with its line", () => {
+  const group = groupWithAclFiles();
+  const [member] = group.followers;
+  writeAclFile(member, 'user app on nopass\n');
+  runOn(group, member, 'ACL LOAD', 'ACL SETUSER other on');
+  group.advance(4000);
+  assert.deepEqual(group.ask(group.leader, 'ACL', 'USERS'), ['app', 'default', 'other']);
+  assert.deepEqual(usersAfterRestart(group, member), ['default', 'other']);
+  runOn(group, member, 'ACL SETUSER app on nopass');
+  assert.deepEqual(usersAfterRestart(group, member), ['app', 'default', 'other']);
+});
+
+test('a user from ACL SETUSER is removed only with the lines that every member has saved', () => {
+  const group = groupWithAclFiles();
+  const [first, second, third] = group.members;
+  runOn(group, first, 'ACL SETUSER app on nopass', 'ACL SAVE');
+  assert.deepEqual(usersAfterRestart(group, first), ['app', 'default']);
+  for (const member of group.members) runOn(group, member, 'ACL SAVE');
+  assert.deepEqual(usersAfterRestart(group, first), ['app', 'default']);
+  assert.deepEqual(usersAfterRestart(group, second), ['app', 'default']);
+  assert.deepEqual(usersAfterRestart(group, third), ['default']);
+});
 
 test("an edited requirepass changes only the default user's password", () => {
   const group = new Group(9, { args: ['--requirepass', 'old'] });

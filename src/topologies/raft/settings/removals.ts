@@ -7,6 +7,8 @@
  * (2) An omission never removes a password: credentials stay, and so does the default user unless
  *     `requirepass` protects it.
  * (3) A removed user leaves no tombstone, so restoring its line restores the user.
+ * (4) A line that only CONFIG REWRITE or ACL SAVE has put there counts once every member has
+ *     dropped it. Configuration management may overwrite one member's file with its original.
  */
 
 import type { DirectiveName } from '../../../database/engine/config/directives/table.ts';
@@ -34,7 +36,7 @@ export const reportPeriodMs = 1000;
 export const isDropped = record(isText);
 export type Dropped = Checked<typeof isDropped>;
 
-const isReport = shape({ stated: list(isText), dropped: isDropped });
+const isReport = shape({ stated: list(isText), dropped: isDropped, copied: list(isText) });
 type Report = Checked<typeof isReport>;
 
 export class Removals {
@@ -78,7 +80,9 @@ export class Removals {
   tick(): void {
     const { consensus, isLeading, transport } = this.#raft;
     if (consensus.nowMs < this.#dueMs && !this.#isAsked) return;
-    const report = { stated: [...this.#stated], dropped: this.#review() };
+    const dropped = this.#review();
+    const copied = Object.keys(dropped).filter((name) => this.#wasCopied(name));
+    const report = { stated: [...this.#stated], dropped, copied };
     if (isLeading) this.#decide(report);
     else if (this.#isAsked || Object.keys(report.dropped).length > 0) {
       sendSettings(transport.inbound(consensus.leader ?? ''), [
@@ -127,7 +131,11 @@ export class Removals {
       for (const { id } of others) sendSettings(transport.outbound(id), [[reportName, undefined]]);
       return;
     }
-    const dropped = Object.fromEntries(unstated);
+    const isMeant = ([name]: readonly string[]): boolean =>
+      reports.every(({ dropped }) => name in dropped) ||
+      reports.some(({ copied, dropped }) => name in dropped && !copied.includes(name));
+    if (!unstated.some(isMeant)) return;
+    const dropped = Object.fromEntries(unstated.filter(isMeant));
     this.apply(sharding?.leader?.changes.passOnRemovals(dropped) ?? dropped);
   }
 
@@ -159,6 +167,13 @@ export class Removals {
       this.#settings.ownConfiguration.revision++;
     }
     return Object.fromEntries(dropped.map((name) => [name, initial.get(name) ?? '']));
+  }
+
+  /** See (4). */
+  #wasCopied(name: string): boolean {
+    const { configured, written = {} } = this.#raft.state;
+    if (!(name in written)) return false;
+    return isAcl(name) ? !(name in configured) : written[name] !== configured[name];
   }
 
   #isLeftOver(name: string): boolean {
