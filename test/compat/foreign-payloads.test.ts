@@ -134,3 +134,14 @@ test('a replica does not resume across a write that it would skip', { skip }, as
   // Redis asks again if its password changes during a handshake.
   assert.match(await info(primary, 'sync_reasons'), /unsupported_write=[1-9]/);
 });
+
+test('a replica that denies COMMAND LIST gets no write that it may skip', { skip }, async (t) => {
+  const [primary, replica] = await Promise.all([nodeOf(t, starling), nodeOf(t, redisLatest)]);
+  const expire = (): Promise<string> => run(primary, 'HEXPIRE h 99 FIELDS 1 f').then(String);
+  await run(primary, 'HSET h f v');
+  await run(replica, 'ACL SETUSER default -command');
+  await replicateFrom(replica, primary);
+  await until('the write is refused', async () => /no answer to COMMAND LIST/.test(await expire()));
+  await run(replica, 'ACL SETUSER default +command');
+  await until('the write is accepted', async () => !/ERR/.test(await expire()));
+});

@@ -2,7 +2,9 @@
  * Knows which writes the Redis and Valkey replicas can apply (`gates/replica-support.ts`). Their
  * handshake does not tell, so the primary connects to each of them and sends COMMAND LIST.
  *
- * (1) If the replica does not answer, it is assumed to have the commands of Redis 8.8.
+ * (1) A server that denies the request, and a Valkey that does not answer, are assumed to lack
+ *     every command. Any other replica that does not answer may be a migration tool, and is assumed
+ *     to have the commands of Redis 8.8.
  * (2) A write can reach the stream although a replica lacks its command: the replica may be
  *     disconnected, or the write may come from this server's own primary. That replica must not
  *     resume from before the write.
@@ -24,11 +26,12 @@ import { producesStream } from '../role.ts';
 import { rdb17Capability } from './preferences.ts';
 import type { Replica } from './replica.ts';
 
-/** What a replica is assumed to lack in case (1). */
+/** What Redis 8.8 lacks; see (1). */
 const assumedMissing: ReadonlySet<string> = new Set([
   ...[payloadNeeds.redis88, payloadNeeds.starling],
   ...['bless', 'lmovem', 'saddex', 'spexpireat', 'zmove', 'zmovemember'],
 ]);
+const denial = /^(?:NOAUTH|NOPERM|WRONGPASS|DENIED) /;
 const silenceMsMax = 2000;
 const replyBytesMax = 1024 * 1024;
 const namesMax = 128;
@@ -39,8 +42,8 @@ export class ForeignReplicas implements ReplicaSupport {
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
   #connected: readonly Replica[] = [];
-  /** Each replica's commands, by its name. The value is undefined if it has never answered. */
-  readonly #commands = new Map<string, ReadonlySet<string> | undefined>();
+  /** Each replica's commands, by its name, or what is assumed if it has never listed them. */
+  readonly #commands = new Map<string, ReadonlySet<string> | 'none' | 'redis88'>();
   /** The names of the replicas whose answer is pending. */
   readonly #asked = new Set<string>();
   /** For each need, an offset at or after the end of the latest write that had it; see (2). */
@@ -53,7 +56,11 @@ export class ForeignReplicas implements ReplicaSupport {
 
   replicaWithout(need: string): string | undefined {
     if (this.#connected.length === 0 || !producesStream(this.#replication.role)) return undefined;
-    return this.#connected.find((replica) => this.#lacks(replica, need))?.name;
+    const replica = this.#connected.find((one) => this.#lacks(one, need));
+    if (replica === undefined || this.#commands.get(replica.name) !== 'none') return replica?.name;
+    // The operator may have granted the permission since.
+    if (!assumedMissing.has(need)) this.ask(replica);
+    return `${replica.name} (no answer to COMMAND LIST)`;
   }
 
   use(need: string): void {
@@ -67,7 +74,8 @@ export class ForeignReplicas implements ReplicaSupport {
 
   /** Returns true only if the replica itself has shown that it lacks the command. */
   hasDenied({ name }: Replica, command: string): boolean {
-    return this.#commands.get(name)?.has(command) === false;
+    const commands = this.#commands.get(name);
+    return typeof commands === 'object' && !commands.has(command);
   }
 
   /** Returns whether the replica can apply the stream after `offset`, or `pending` for now. */
@@ -81,8 +89,9 @@ export class ForeignReplicas implements ReplicaSupport {
 
   #lacks({ name, preferences }: Replica, need: string): boolean {
     if (need === payloadNeeds.redis72) return preferences.rdbVersion === rdbVersions.redis70;
-    const commands = this.#commands.get(name);
-    return commands === undefined ? assumedMissing.has(need) : !commands.has(need);
+    const commands = this.#commands.get(name) ?? 'redis88';
+    if (commands === 'redis88') return assumedMissing.has(need);
+    return commands === 'none' || !commands.has(need);
   }
 
   #disconnect(replica: Replica, need: string): void {
@@ -124,17 +133,23 @@ export class ForeignReplicas implements ReplicaSupport {
     link.open();
     link.send(['COMMAND', 'LIST'], (reply) => {
       link.close();
-      this.#answered(name, reply);
+      this.#answered(replica, reply);
     });
   }
 
-  #answered(name: string, reply: Reply | undefined): void {
-    const commands = reply?.is === 'array' ? namesIn(reply.items) : this.#commands.get(name);
-    if (commands === undefined && !this.#commands.has(name)) {
+  #answered({ name, preferences }: Replica, reply: Reply | undefined): void {
+    const known = this.#commands.get(name);
+    const isServer =
+      preferences.statesVersion || (reply?.is === 'error' && denial.test(reply.text));
+    const assumed = isServer ? 'none' : 'redis88';
+    const former = typeof known === 'object' ? known : assumed;
+    const commands = reply?.is === 'array' ? namesIn(reply.items) : former;
+    if (typeof commands === 'string' && commands !== known) {
       this.#server.log.write(
         'warning',
         `Replica ${name} does not answer COMMAND LIST, so it is assumed to have the commands of ` +
-          'Redis 8.8. Check that this server can reach it, and log in with masterauth.',
+          `Redis ${isServer ? '7.0' : '8.8'}. Check that this server can reach it, and that its ` +
+          "masteruser and masterauth are the replica's and allow that command.",
       );
     }
     this.#asked.delete(name);

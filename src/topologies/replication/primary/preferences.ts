@@ -54,6 +54,8 @@ export class Preferences {
    * The kinds of data that the replica is known to load: `fieldExpiryCapability`, and the
    * capability of each additional data type that it supports.
    */
+  /** True for Valkey and Starling. */
+  statesVersion = false;
   readonly capabilities = new Set<string>();
   /** True if `capabilities` is complete. Redis does not announce all of its capabilities. */
   listsCapabilities = false;
@@ -158,6 +160,7 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
       if (!/^\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(args.text(at))) {
         fail(`ERR Unrecognized version format: ${untilNul(args.text(at))}`);
       }
+      preferences.statesVersion = true;
       // Starling also sends a version, but only after its capabilities. The check below therefore
       // finds `fieldExpiryCapability` already set, and does not select Valkey's format.
       isKnown(preferences);
