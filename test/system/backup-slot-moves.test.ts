@@ -52,6 +52,14 @@ class Site {
       await until(async () => (await this.ask(cluster.primaryOf(key), 'SET', key, value)) === 'OK');
   }
 
+  /** Returns a new server into which the backup was restored. */
+  async restored(...options: string[]): Promise<{ readonly port: number }> {
+    const target = await startServer(this.#t, []);
+    const args = [program, 'restore', this.#destination, '--into', `127.0.0.1:${target.port}`];
+    await promisify(execFile)(process.execPath, [...args, ...options]);
+    return target;
+  }
+
   async assertUndoesDeletion(cluster: Cluster): Promise<void> {
     const movedMs = Date.now();
     // The change log has times in seconds, and must show that the deletion came later.
@@ -64,11 +72,7 @@ class Site {
     await this.write(cluster, 'too late');
     const log = () => this.files('.aof').map((path) => readFileSync(path, 'latin1'));
     await until(() => log().join().split('too late').length > keys.length);
-    const target = await startServer(this.#t, []);
-    await promisify(execFile)(process.execPath, [
-      ...[program, 'restore', this.#destination, '--into', `127.0.0.1:${target.port}`],
-      ...['--before', 'DEL', '--since', '1 hour ago'],
-    ]);
+    const target = await this.restored('--before', 'DEL', '--since', '1 hour ago');
     for (const key of keys) assert.equal(await this.ask(target, 'GET', key), 'latest', key);
   }
 }
@@ -94,6 +98,7 @@ describe('a restore does not stop at the deletions', { concurrency: true }, () =
       directives: site.directives,
     });
     await site.write(cluster, 'first');
+    await until(() => site.files('.rdb').length === 3);
     const [key] = keys;
     const from = cluster.primaryOf(key);
     const [to] = cluster.nodes.filter((node) => node !== from);
@@ -107,6 +112,14 @@ describe('a restore does not stop at the deletions', { concurrency: true }, () =
       await site.ask(from, 'MIGRATE', '127.0.0.1', `${to.port}`, key, '0', '60000'),
       'OK',
     );
+    const log = () => site.files('.aof').map((path) => readFileSync(path, 'latin1'));
+    const hasKey = (text: string): boolean => text.includes(`\n${key}\r`);
+    const isDeleted = (): boolean => /\n(DEL|UNLINK)\r/.test(log().join());
+    await until(() => log().filter(hasKey).length >= 2 && isDeleted());
+    for (const options of [[], ['--match', 'order:*']]) {
+      const unfinished = await site.restored(...options);
+      assert.equal(await site.ask(unfinished, 'GET', key), 'first');
+    }
     for (const node of [to, from]) await site.ask(node, ...setSlot, 'NODE', toId);
     const hasTwoRanges = (path: string) => /^[\d-]+[ ,]\d/.test(readFileSync(path, 'latin1'));
     await until(() => site.files('.slots').filter(hasTwoRanges).length >= 2);

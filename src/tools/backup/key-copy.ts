@@ -3,6 +3,9 @@
  *
  * (1) No live key is deleted, and none is overwritten without `--replace`.
  * (2) The exit code is 0 only if the live server ends up with every key that was to be restored.
+ * (3) A key comes from the shard that owned its slot. During a migration in a Redis cluster, the
+ *     importing shard can have the only copy. Such *stray* keys are copied last, if the owner
+ *     lacks them.
  */
 import { isUnicode } from '../../common/base/byte-text.ts';
 import { refusal } from '../client/refusal.ts';
@@ -23,6 +26,8 @@ export interface CopiedPart {
   readonly pointMs: number;
   /** The slots whose keys are restored; absent outside a cluster. */
   readonly slots?: ReadonlySet<number> | undefined;
+  /** True for a Raft shard, which hides the keys of other slots. */
+  readonly hidesStrays?: boolean;
 }
 
 interface Write {
@@ -50,6 +55,8 @@ export class KeyCopy {
   readonly #results: object[] = [];
   /** The keys named by `--only` that have not yet been found in the backup. */
   readonly #missing: Set<string>;
+  /** The selected keys that a shard has had, with their databases; see (3). */
+  readonly #found = new Set<string>();
   #database = 0;
   /** The first error that the live server returned while search indexes were being recreated. */
   #definitionError: string | undefined;
@@ -68,37 +75,66 @@ export class KeyCopy {
     return this.#selection === undefined;
   }
 
-  async copyPart(part: CopiedPart, staging: StagingServer): Promise<void> {
+  /** Returns true if the part has stray keys. */
+  async copyPart(part: CopiedPart, staging: StagingServer): Promise<boolean> {
     const { options, report } = this.#context;
     const { name: directory, point } = part;
-    const counts = [...staging.keyCounts].filter(
-      ([index]) => index === (options.database ?? index),
-    );
+    const counts = this.#keyCounts(staging);
     if (this.isWhole) {
       // Select each database, to fail before the first write if the target lacks one of them.
       for (const [database] of counts) await this.#target.select(database);
       if (!options.isDryRun) await this.#define(staging);
     } else report.line(`${directory}: as of ${point}`);
     const createdBefore = this.#counts.create;
-    let foreign = 0;
-    for (const [database, total] of counts) {
+    let hasStrays = false;
+    for await (const page of this.#selectedPages(part, staging)) {
+      const keys = page.filter((key) => part.slots?.has(slotOf(key)) ?? true);
+      hasStrays ||= keys.length < page.length;
+      await this.#copyKeys(keys, staging, part);
+    }
+    const created = counted(this.#counts.create - createdBefore, 'key');
+    if (this.isWhole) report.line(`${directory}: ${created} as of ${point}`);
+    return hasStrays && part.hidesStrays !== true;
+  }
+
+  /** Called after `copyPart` has run for all parts; see (3). */
+  async copyStrays(part: CopiedPart, staging: StagingServer): Promise<void> {
+    const createdBefore = this.#counts.create;
+    for await (const page of this.#selectedPages(part, staging)) {
+      const strays = page.filter((key) => part.slots?.has(slotOf(key)) === false);
+      await this.#target.select(this.#database);
+      // A whole restore began with an empty target, so any key there came from a shard.
+      const liveKeys = this.isWhole ? this.#target.readEach(strays) : undefined;
+      const lacking: string[] = [];
+      for (const key of strays) {
+        const isLive = (await liveKeys?.next())?.value !== undefined;
+        if (!isLive && !this.#found.has(`${this.#database} ${key}`)) lacking.push(key);
+      }
+      await this.#copyKeys(lacking, staging, part);
+    }
+    const created = counted(this.#counts.create - createdBefore, 'key');
+    if (this.isWhole)
+      this.#context.report.line(`${part.name}: ${created} of an unfinished migration`);
+  }
+
+  #keyCounts(staging: StagingServer): (readonly [database: number, total: number])[] {
+    const { database } = this.#context.options;
+    return [...staging.keyCounts].filter(([index]) => index === (database ?? index));
+  }
+
+  /** Selects each database in turn, and yields its keys that are to be restored. */
+  async *#selectedPages({ name }: CopiedPart, staging: StagingServer): AsyncIterable<string[]> {
+    const { report } = this.#context;
+    for (const [database, total] of this.#keyCounts(staging)) {
       await staging.select(database);
       this.#database = database;
       let scanned = 0;
       for await (const page of this.#pages(staging)) {
-        const selected = page.filter((key) => this.#selection?.has(key) ?? true);
-        const keys = selected.filter((key) => part.slots?.has(slotOf(key)) ?? true);
-        foreign += selected.length - keys.length;
-        await this.#copyKeys(keys, staging, part);
+        yield page.filter((key) => this.#selection?.has(key) ?? true);
         scanned += page.length;
-        report.progress(`Copying ${directory}, database ${database}: ${scanned} of ${total} keys`);
+        report.progress(`Copying ${name}, database ${database}: ${scanned} of ${total} keys`);
       }
     }
-    if (foreign > 0) {
-      report.warn(`${directory}: skipped ${counted(foreign, 'key')} in slots that it did not own`);
-    }
-    const created = counted(this.#counts.create - createdBefore, 'key');
-    if (this.isWhole) report.line(`${directory}: ${created} as of ${point}`);
   }
 
   /**
@@ -139,6 +175,7 @@ export class KeyCopy {
     let batchBytes = 0;
     for (const key of keys) {
       const live = (await liveKeys?.next())?.value;
+      if (!this.isWhole) this.#found.add(`${this.#database} ${key}`);
       const expiryMs = staging.expiryOf(key);
       // The key had expired by the recovery point, but the server had not yet removed it.
       if (expiryMs > 0 && expiryMs < pointMs) continue;

@@ -6,7 +6,7 @@ import { Failure } from '../../common/platform/failure.ts';
 import { changeId } from '../../server/services/backup/change-search.ts';
 import { originPath, writeOriginFile } from '../../server/services/backup/history/origin-file.ts';
 import { Restore } from '../../server/services/backup/restore.ts';
-import { pointText } from '../../server/services/backup/source.ts';
+import { isRaftShard, pointText } from '../../server/services/backup/source.ts';
 import { privateMode } from '../../server/services/backup/stores.ts';
 import { refusal, required } from '../client/refusal.ts';
 import { type Context, withScratch } from './context.ts';
@@ -52,6 +52,7 @@ function backupPart(context: Context, part: Part): StagedPart {
     point: describePoint(part),
     pointMs,
     slots,
+    hidesStrays: isRaftShard(source),
     summary: summary(part),
     stage,
   };
@@ -114,15 +115,17 @@ async function intoServer(context: Context, parts: readonly StagedPart[]): Promi
         required(context.platform.disk.mkdirNow(`${scratch}/${i}`));
         await part.stage(`${scratch}/${i}`);
       }
-      for (const [i, part] of parts.entries()) {
+      const loaded = async <T>(part: StagedPart, use: (staging: StagingServer) => Promise<T>) => {
         context.report.progress(`Loading ${part.name}`);
-        const staging = await StagingServer.start(context, `${scratch}/${i}`, target);
-        try {
-          await copy.copyPart(part, staging);
-        } finally {
-          await staging.close();
-        }
+        const directory = `${scratch}/${parts.indexOf(part)}`;
+        const staging = await StagingServer.start(context, directory, target);
+        return use(staging).finally(() => staging.close());
+      };
+      const importing: StagedPart[] = [];
+      for (const part of parts) {
+        if (await loaded(part, (staging) => copy.copyPart(part, staging))) importing.push(part);
       }
+      for (const part of importing) await loaded(part, (staging) => copy.copyStrays(part, staging));
     });
     return copy.finish({ restored: parts.map((part) => part.summary) });
   } finally {
