@@ -145,7 +145,10 @@ export class Shard implements Sharding, SettingOwner {
   found(group: string): SettingChange | string {
     const foundedMs = this.server.engine.keyspace.nowMs;
     // A first shard that has lost its directories looks like a new one, so it must not serve yet.
-    const state = firstState(this, this.kind === 'first' ? '' : group);
+    // A restore that the operator has ordered is meant to begin a cluster.
+    const { config } = this.server;
+    const isOrdered = config.text('restore-from') !== '' && !config.bool('restore-if-empty');
+    const state = firstState(this, this.kind === 'first' && !isOrdered ? '' : group);
     return foundingRefusal(this) ?? [shardSetting, JSON.stringify({ ...state, foundedMs })];
   }
 
