@@ -6,7 +6,7 @@ import type { Family } from '../template.ts';
 
 const library = "FUNCTION LOAD #!lua~name=l$U\\nredis.register_function('f$U',function()~end)";
 const indexed = 'FT.CREATE i SCHEMA t TEXT ; HSET a t a & HSET b t b';
-const denied = 'ACL SETUSER u on nopass +ping +get +publish ; AUTH u p';
+const denied = 'ACL SETUSER u on nopass +PING +GET +PUBLISH ; AUTH u p';
 
 export const dimensions: Readonly<Record<string, Family>> = {
   clients: {
@@ -53,8 +53,8 @@ export const dimensions: Readonly<Record<string, Family>> = {
       ACL SETUSER u &c$U
       ACL SETUSER u >p$U
       ACL SETUSER u (&c$U)
-      ACL SETUSER u +select|$U
-      ACL SETROLE r$U +get`,
+      ACL SETUSER u +SELECT|$U
+      ACL SETROLE r$U +GET`,
   },
   scripts: {
     fixtures: {},

@@ -137,7 +137,7 @@ export class Filler {
       await this.stop();
       return { variant: variant.name, heapBytes };
     } catch (error) {
-      return { variant: variant.name, failure: (await this.stop()) || String(error) };
+      return { variant: variant.name, failure: `${error} ${await this.stop()}` };
     }
   }
 
