@@ -115,6 +115,11 @@ export function pathOf(path: unknown, caller: string): string {
   if (typeof path !== 'string' || path === '') throw new TypeError(expects);
   // A scheme has at least two letters, unlike a drive. The URL may contain a password.
   const scheme = /^(?:file:|[a-z][a-z0-9+.-]+:\/\/)/i.exec(path)?.[0];
+  if (scheme === undefined && /(?:redis|valkey)s?:\//i.test(path)) {
+    throw new TypeError(
+      `${expects}, or a server's URL. This URL is mistyped or has quotes or spaces`,
+    );
+  }
   if (scheme === undefined) return literalPath(path);
   const advice = /^file:/i.test(scheme)
     ? 'Pass new URL(…)'

@@ -40,6 +40,10 @@ export class InlineSocket extends InProcessSocket {
     return super.end();
   }
 
+  destroySoon(): void {
+    this.end();
+  }
+
   setEncoding(encoding?: BufferEncoding): this {
     this.#decoder = new StringDecoder(encoding);
     return this;

@@ -58,6 +58,10 @@ test('a path that only a shell would understand is refused', async (t) => {
       for (const { reason } of await Promise.allSettled(uses)) {
         if (!/^TypeError: Invalid path/.test(reason)) console.log(path, reason);
       }
+    }
+    for (const url of ['"redis://u:secret@db"', ' rediss://db', 'redis:/db']) {
+      const [{ reason }] = await Promise.allSettled([open(url)]);
+      if (!/^TypeError/.test(reason) || /secret/.test(reason)) console.log(url, reason);
     }`;
   const directory = scratchDirectory(t);
   assert.deepEqual(await new Application(t, directory, code).end(), ['0']);

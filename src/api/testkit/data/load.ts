@@ -107,7 +107,13 @@ function takeFile(holder: Target, file: Uint8Array | string | URL, origin: Origi
   const fill = async (into: Keyspace): Promise<Contents> => {
     if (!hasCommandAt(0)) {
       const contents = await read(into, from(0), turns);
-      if (!hasCommandAt(contents.sizeBytes)) return contents;
+      if (!hasCommandAt(contents.sizeBytes)) {
+        const [rest] = from(contents.sizeBytes);
+        if (rest === undefined || rest.length === 0) return contents;
+        throw new Error(
+          `the file has other bytes than commands after offset ${contents.sizeBytes}`,
+        );
+      }
       into.become(emptyKeyspaceFor(holder.server));
     }
     const temporary = await holder.startTemporary();
