@@ -102,22 +102,31 @@ async function runTool(environment: Variables, ...args: string[]): Promise<strin
   return (await promisify(execFile)(process.execPath, [tool, ...args], { env })).stdout;
 }
 
-/** A server that starts with these files continues a backup from before histories had records. */
-async function directoryWithData(t: TestContext): Promise<string> {
+/** Begins a history. Returns its server's directory, and a stream ID that belongs to it. */
+async function begunHistory(t: TestContext, bucket: Bucket, prefix: string) {
   const directory = scratchDirectory(t);
-  const { port, program } = await startServer(t, [], { directory });
+  const environment = { ...bucket.environment, ...rootKeys };
+  const { port, program } = await startServer(t, backingUp(prefix), { directory, environment });
+  await program.line('Backup done');
   (await Client.connect(t, port)).send('SHUTDOWN', 'SAVE');
   await program.end();
-  return directory;
+  const listing = await bucket.send({
+    method: 'GET',
+    key: '',
+    query: { 'list-type': '2', prefix },
+  });
+  const [key, writer] = /(?<=<Key>)[^<]*Z-(\w{4})[^<]*\.rdb/.exec(listing) ?? assert.fail(listing);
+  await bucket.send({ method: 'DELETE', key });
+  return { directory, stream: `${writer}aaaa` };
 }
 
 async function multipartRoundTrip(t: TestContext, bucket: Bucket): Promise<void> {
   const environment = { ...bucket.environment, ...rootKeys };
-  const old = 'locked/one/2001-01-01T00-00-00.000Z-00000000-0-0.rdb';
+  const { directory, stream } = await begunHistory(t, bucket, 'locked');
+  const old = `locked/one/2001-01-01T00-00-00.000Z-${stream}-0-0.rdb`;
   await bucket.send({ method: 'PUT', key: old, body: Buffer.from('old') });
   const keepOne = ['hourly', 'daily', 'monthly'].flatMap((one) => [`--backup-keep-${one}`, '0']);
   const args = [...backingUp('locked'), ...keepOne, '--backup-changes-every', '1'];
-  const directory = await directoryWithData(t);
   const { port, program } = await startServer(t, args, { directory, environment });
   const client = await Client.connect(t, port);
   await program.line('Backup done');
@@ -138,13 +147,14 @@ async function multipartRoundTrip(t: TestContext, bucket: Bucket): Promise<void>
   assert.equal(await restored.run('DEBUG', 'DIGEST'), digest);
 }
 
-async function indexedPruning(t: TestContext, { environment, send }: Bucket): Promise<void> {
+async function indexedPruning(t: TestContext, bucket: Bucket): Promise<void> {
+  const { environment, send } = bucket;
+  const { directory, stream } = await begunHistory(t, bucket, 'aged');
   const times = [4, 3, 2].map((hours) => Date.now() - hours * 3_600_000);
-  const files = times.map((atMs, i) => ({ atMs, stream: 'aaaaaaaa', number: i + 1, keys: 0 }));
+  const files = times.map((atMs, i) => ({ atMs, stream, number: i + 1, keys: 0 }));
   for (const name of files.flatMap((file) => [snapshotName(file), changesName(file)]))
     await send({ method: 'PUT', key: `aged/one/${name}`, body: Buffer.from('old') });
   const list = () => send({ method: 'GET', key: '', query: { 'list-type': '2', prefix: 'aged/' } });
-  const directory = await directoryWithData(t);
   const options = { directory, environment: { ...environment, ...rootKeys } };
   const entry = `.index/${stamp(times[0] + 1)}_${stamp(times[1])}`;
   const first = await startServer(t, backingUp('aged'), options);

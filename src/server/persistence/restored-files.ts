@@ -3,7 +3,7 @@
  *
  * A server that relies on its backup (`reliesOnBackup`) keeps no file.
  *
- * (1) Existing data files are never replaced.
+ * (1) No existing data file is replaced, except the server's own outdated RDB file.
  * (2) Restored files have temporary names until they are complete, so that a restart repeats an
  *     interrupted restore. They are durable before clients are served.
  */

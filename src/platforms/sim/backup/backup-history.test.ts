@@ -1,6 +1,8 @@
 /** A server's work does not grow with the history of its backup, which stays restorable. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { latin1Bytes } from '../../../common/base/bytes.ts';
+import { crc16 } from '../../../common/base/crc16.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import type { Server } from '../../../server/server.ts';
@@ -17,7 +19,6 @@ import { SimMount } from '../platform/mount.ts';
 import { SimServer } from '../testing.ts';
 
 const hourMs = 3_600_000;
-const stream = 'aaaaaaaa';
 const common = [
   ...['--backup-s3-endpoint', 'http://127.0.0.1:1', '--backup-s3-access-key', 'k'],
   ...['--backup-s3-secret-key', 's', '--hz', '1'],
@@ -41,6 +42,12 @@ class Site extends SimServer {
 
   get disk(): Platform['disk'] {
     return (this.#unguarded as Platform).disk;
+  }
+
+  /** A stream ID as this server would have chosen before histories had records. */
+  get stream(): string {
+    const identity = latin1Bytes(`${this.platform?.host.hostname}-6379 `);
+    return `${crc16(identity, 0, identity.length).toString(16).padStart(4, '0')}aaaa`;
   }
 
   get store(): BackupStore {
@@ -73,6 +80,7 @@ class Site extends SimServer {
 
   /** Stores files without an archive or index, with hourly snapshots. Returns the change files. */
   addHistory(hours: number, filesPerHour: number): string[] {
+    const { stream } = this;
     const startMs = Math.floor(this.world.wallMs) - hours * hourMs - 200_000;
     return Array.from({ length: hours * filesPerHour }, (_, i) => {
       const file = { atMs: startMs + (i * hourMs) / filesPerHour, stream, number: i + 1 };
@@ -91,7 +99,7 @@ class Site extends SimServer {
     assert.deepEqual(brokenChains(backupFiles(files)), []);
     return files
       .map(({ name }) => name)
-      .filter((name) => name.includes(stream) && name.endsWith(suffix));
+      .filter((name) => name.includes(this.stream) && name.endsWith(suffix));
   }
 
   call<Result>(start: (done: Done<Result>) => void): Result {

@@ -16,6 +16,13 @@ function write(site: Site, server: SiteServer, text: string): SiteServer {
   return server;
 }
 
+/** Starts a server, and waits for its first snapshot. */
+function running(site: Site, args: string): SiteServer {
+  const server = site.start(args);
+  site.live(5);
+  return server;
+}
+
 function restored(site: Site, suffix = ''): string {
   return String(site.restored(`shop${suffix}`, 'GET', 'log'));
 }
@@ -92,11 +99,43 @@ for (const outageSeconds of [0, 86_400]) {
 test('an idle server may still run while its replacement starts', () => {
   const site = new Site();
   const old = write(site, site.start(durable), 'a');
-  const next = write(site, site.start(durable), 'b');
+  const next = site.start(durable);
   site.live(70);
   old.shutDown();
-  write(site, next, 'c');
+  site.live(2);
+  write(site, next, 'b');
+  assert.equal(restored(site), 'ab');
+});
+
+test('a preview does not replace an idle server that stops after the preview has written', () => {
+  const site = new Site();
+  const production = write(site, site.start(durable), 'a');
+  const preview = write(site, running(site, durable), 'P');
+  production.shutDown();
+  write(site, preview, 'Q');
+  assert.deepEqual(choices(site), ['a', 'aPQ']);
+});
+
+test('a copy that is only read is no rival', () => {
+  const site = new Site();
+  const production = write(site, site.start(durable), 'a');
+  running(site, durable).shutDown();
+  write(site, production, 'b').shutDown();
+  write(site, site.start(durable), 'c');
   assert.equal(restored(site), 'abc');
+});
+
+test('an ID in the configuration does not settle a later fork', () => {
+  const site = new Site();
+  write(site, site.start(durable), 'a').shutDown();
+  const [id] = /(?<=history_)\w{8}/.exec([...site.bucket.files.keys()].join()) ?? [];
+  const pinned = `${durable} --restore-from s3://bucket@${id}`;
+  const old = write(site, site.start(pinned), 'b');
+  const next = running(site, pinned);
+  write(site, old, 'L').shutDown();
+  write(site, next, 'c').shutDown();
+  assert.match(site.start(pinned).refusal, /holds 2 histories.*as in \S+shop@\w{8}\./s);
+  assert.deepEqual(choices(site), ['abL', 'abc']);
 });
 
 test('a server that restarts empty does not hide its former data', () => {
@@ -205,10 +244,7 @@ test('a server continues a backup that has no records', () => {
   for (const name of [...site.bucket.files.keys()].filter(isRecord)) site.bucket.files.delete(name);
   assert.equal(restored(site), 'a');
   server.start(({ disk }) => assert.equal(disk.unlinkNow('.dump.rdb.history'), undefined));
-  write(site, server, 'b');
-  // Without their record, its own files look like another server's for two minutes.
-  site.live(130);
-  server.machine.crash();
+  write(site, server, 'b').machine.crash();
   write(site, site.start(durable), 'c');
   assert.equal(restored(site), 'abc');
 });
@@ -239,6 +275,17 @@ test('a server without persistence prefers the backup to its own older RDB file'
     server.start().machine.stop();
     assert.equal(server.start().ask('GET', 'log'), expected);
   }
+});
+
+test('a server with save points does so after a crash, but not after a shutdown', () => {
+  const site = new Site();
+  const server = write(site, site.start(`${recipe} --save 3600 1`), 'a');
+  server.ask('SAVE');
+  write(site, server, 'b').machine.stop();
+  write(site, server.start(), 'c').machine.stop();
+  write(site, server.start(), 'd').shutDown();
+  site.bucket.isUnreachable = true;
+  assert.equal(server.start().ask('GET', 'log'), 'abcd');
 });
 
 test('it loads its own RDB file if that is newer, and always one that was copied in', () => {

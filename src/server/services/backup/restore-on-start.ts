@@ -2,15 +2,16 @@
  * Finds the backup that a server is to start from (`--restore-from`, `--restore-to`). The server
  * then creates its own data files from it.
  *
- * (1) Existing data files are never replaced. With `restore-if-empty` the server loads them, and
- *     otherwise it refuses to start.
+ * (1) Existing data files are replaced only in case (5). With `restore-if-empty` the server loads
+ *     them, and otherwise it refuses to start.
  * (2) The server starts without data only if `restore-if-empty` is set, the backup to restore is
  *     its own, and a successful listing of the destination shows that there is none yet.
  * (3) The backup of a cluster of Raft groups is restored whole, by the first shard of a new one.
  * (4) With `restore-if-empty`, a server without persistence keeps no file of the restored data. It
  *     would never update that file, and would load it at the next start instead of the backup.
- * (5) If such a server has an RDB file from its last run, it takes the newer of that file and the
- *     backup. A file that an operator has put there since is always loaded.
+ * (5) If a primary without an AOF has an RDB file from its last run, it takes the newer of that
+ *     file and the backup. A file that a shutdown has saved, or that an operator has put there
+ *     since, is always loaded.
  */
 
 import { type Done, Failure } from '../../../common/platform/failure.ts';
@@ -82,9 +83,14 @@ function loadOwnFiles(server: RestoreHost, done: Found): void {
 
 /** Returns when the RDB file was written if it competes with the backup, or else 0; see (5). */
 function ownRdbMs(server: RestoreHost): number {
-  const { backups, config, directory, platform } = server;
-  if (!reliesOnBackup(server) || config.text('restore-to') !== '' || !isOwnDestination(server))
+  const { aof, backups, config, directory, platform, raft } = server;
+  const isAutomatic = config.bool('restore-if-empty') && config.text('restore-to') === '';
+  if (!isAutomatic || raft !== undefined || config.bool('appendonly') || !isOwnDestination(server))
     return 0;
+  const manifest = aof.log.directory.read();
+  if (manifest instanceof Failure || loadedFiles(manifest).length > 0) return 0;
+  const hasPeers = config.replicaOf() !== undefined || modeOf(config).hasClusterBus;
+  if (hasPeers && !reliesOnBackup(server)) return 0;
   const stat = platform.disk.statNow(directory.rdbPath);
   return stat instanceof Failure || !backups.provenance.hadRdb() ? 0 : Math.max(1, stat.modifiedMs);
 }

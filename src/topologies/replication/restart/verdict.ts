@@ -98,7 +98,8 @@ export function judgeSource(files: FilesVerdict, load: LoadFacts): SourceVerdict
 
 function sourceOf({ aof, rdb }: FilesVerdict, load: LoadFacts): SourceVerdict['source'] {
   const { hasPosition, isEmpty, restoresAutomatically } = load;
-  if (rdb.is === 'none' && aof.is === 'none') {
+  const isRdbSkipped = restoresAutomatically && rdb.is === 'own' && !load.hasLoadedRdb;
+  if ((rdb.is === 'none' || isRdbSkipped) && aof.is === 'none') {
     if (load.hasRestoreFrom && !restoresAutomatically) return 'other';
     if (isEmpty && !hasPosition) return 'none';
     return restoresAutomatically ? 'own' : 'other';

@@ -9,9 +9,9 @@ import type { History } from './tree.ts';
 export function ambiguityOf(sources: readonly BackupSource[]): Failure | undefined {
   const source = sources.find(({ history }) => (history?.rivals.length ?? 0) > 1);
   if (source?.history === undefined) return undefined;
-  const { location, name, rivals } = source.history;
+  const { location, name, own, rivals, tree } = source.history;
   const { ids, path } = splitLocation(location);
-  const others = ids.filter((id) => !rivals.some((rival) => rival.id === id));
+  const others = ids.filter((id) => !tree.find(id) || tree.find(id)?.shard !== own.shard);
   return new Failure(
     'EHISTORIES',
     `${name} holds ${rivals.length} histories, and none has replaced the others:\n` +

@@ -30,8 +30,11 @@ export function chooseHistories(
     lines.filter((line) => line.includes(history)).map(([head]) => head);
   const named = tree.stored.filter(({ id }) => ids.includes(id));
   const chosen = named.flatMap((one) => {
-    const followed = lines.filter((line) => line[line.indexOf(one) - 1]?.kind === 'chosen');
-    return followsHeirs && followed.length > 0 ? followed.map(([head]) => head) : one;
+    const isChoice = (heir: History): boolean =>
+      heir.kind === 'chosen' && tree.succession(heir)[1] === one;
+    // The choice does not settle a fork that came after it.
+    const followed = followsHeirs ? heads.filter((head) => tree.lineage(head).some(isChoice)) : [];
+    return followed.length > 0 ? followed : one;
   });
   const begun = second === undefined ? heads : tree.heads((second + 1) * 1000);
   // An heir has the files of the history that it replaced, and tells where the backup resumes.

@@ -8,6 +8,8 @@
  * (2) Nothing tells a replica whether a primary with a new replication ID has loaded its former
  *     data. The new history has a parent only if it has at least half of the parent's keys.
  *     Otherwise a restore has to be told which is meant.
+ * (3) A lone primary continues a backup without records only if it has written to that backup. Its
+ *     directory could otherwise be a copy.
  */
 import { type Done, Failure } from '../../../../common/platform/failure.ts';
 import { settingsFiles } from '../group-files.ts';
@@ -16,7 +18,7 @@ import type { BackupDirectory } from '../listing.ts';
 import { listOutline } from '../pruning/outline.ts';
 import type { StoredFile } from '../store.ts';
 import { groupOf, type Membership } from './membership.ts';
-import { idDigits, none, type Origin, type Records, unrecorded } from './records.ts';
+import { idDigits, none, type Origin, type Records, streamOf, unrecorded } from './records.ts';
 import { HistoryTree } from './tree.ts';
 
 export interface Question {
@@ -65,7 +67,7 @@ export function lookUpHistory(
         files instanceof Failure ? done(files) : withRecords(files),
       );
     } else if (group !== undefined) done(ofGroup(group, { records, outline, nowMs }));
-    else answer(ofServer(server, question, { records, outline, nowMs }));
+    else answer(ofServer(server, question, { records, outline, nowMs, history }));
   };
   // A record precedes its server's files, so only a later listing of the records covers them all.
   const withRecords = (outline?: readonly StoredFile[]): void =>
@@ -103,8 +105,12 @@ function ofGroup({ source, tag }: GroupOrigin, { nowMs, outline, records }: List
   return { id: tag, kind, parent, seenMs: nowMs };
 }
 
-function ofServer(server: BackupHost, { former }: Question, listing: Listing): Origin {
-  const { nowMs, outline, records } = listing;
+function ofServer(
+  server: BackupHost,
+  { former }: Question,
+  listing: Listing & Pick<Directory, 'history'>,
+): Origin {
+  const { history, nowMs, outline, records } = listing;
   const { engine, replication } = server;
   const group = groupOf(server);
   const stored = new HistoryTree(records).add(outline).stored;
@@ -115,8 +121,12 @@ function ofServer(server: BackupHost, { former }: Question, listing: Listing): O
   const formerKeys = parent?.id === former?.id ? former?.keys : undefined;
   const isKept = 2 * keys >= (formerKeys ?? Math.max(1, parent?.keys ?? 0));
   const isUpgrade = parent?.id === unrecorded.id && records.originOf(unrecorded.id) === undefined;
-  if (isUpgrade && (keys > 0 || !replication.isReplica || parent.keys === 0)) return unrecorded;
   const id = replication.id.slice(0, idDigits);
+  // See (3).
+  const isAlone = !replication.isReplica && replication.replicas.count === 0;
+  if (isUpgrade && isAlone && !outline.some(({ name }) => history.isOwn(streamOf(name))))
+    return { id, kind: 'copied', parent: parent.id, seenMs: nowMs };
+  if (isUpgrade && (keys > 0 || !replication.isReplica || parent.keys === 0)) return unrecorded;
   if (parent === undefined || !replication.isReplica || !isKept)
     return { id, kind: 'data', parent: none, seenMs: nowMs };
   return { id, kind: 'copied', parent: parent.id, seenMs: nowMs };

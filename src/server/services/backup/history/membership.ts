@@ -23,6 +23,7 @@ import {
   recordName,
   recordRange,
   shardDigits,
+  streamOf,
   unrecorded,
 } from './records.ts';
 import { HistoryTree } from './tree.ts';
@@ -101,9 +102,9 @@ export class Membership {
     done: Done<readonly StoredFile[]>,
   ): void {
     const isOther = (name: string): boolean => others.has(this.records.ownerOf(name) ?? '');
-    const streamOf = ({ name }: StoredFile): string => name.slice(25, 33);
     const isUnknown = (file: StoredFile): boolean =>
-      this.records.ownerOf(file.name) === unrecorded.id && !this.#unrecorded.has(streamOf(file));
+      this.records.ownerOf(file.name) === unrecorded.id &&
+      !this.#unrecorded.has(streamOf(file.name));
     const filter = (): void => done(files.filter(({ name }) => this.owns(name) || isOther(name)));
     if (this.#isListed && !files.some(isUnknown)) filter();
     else {
@@ -113,7 +114,7 @@ export class Membership {
           return;
         }
         if (this.#unrecorded.size > streamsMax) this.#unrecorded.clear();
-        for (const file of files.filter(isUnknown)) this.#unrecorded.add(streamOf(file));
+        for (const file of files.filter(isUnknown)) this.#unrecorded.add(streamOf(file.name));
         filter();
       });
     }

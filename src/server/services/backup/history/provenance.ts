@@ -262,12 +262,12 @@ export class Provenance {
 
   // The file.
 
-  /** Only a server without persistence needs to recognize its RDB file; see restore-on-start.ts. */
+  /** Only a server without an AOF needs to recognize its RDB file; see restore-on-start.ts. */
   #watchRdb(): void {
     const { config, dataFiles, engine } = this.#server;
     if (!config.bool('restore-if-empty') || engine.monotonicUs() < this.#rdbCheckUs) return;
     this.#rdbCheckUs = engine.monotonicUs() + rdbCheckUs;
-    if (config.bool('appendonly') || config.savePoints().length > 0) return;
+    if (config.bool('appendonly')) return;
     const stamp = this.#rdbStamp();
     if (stamp === this.#rdb || !dataFiles.isRdbOwn) return;
     this.#rdb = stamp;

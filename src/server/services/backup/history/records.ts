@@ -60,6 +60,11 @@ export function shardOf(group: string): string | undefined {
   return group.length === shardDigits ? group : undefined;
 }
 
+/** Returns the stream ID in the name of a backup file. */
+export function streamOf(name: string): string {
+  return name.slice(25, 33);
+}
+
 export function beginningText({ kind, parent, seenMs }: Beginning): string {
   return `${kind}_${parent}_${Math.floor(seenMs)}`;
 }

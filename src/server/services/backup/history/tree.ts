@@ -7,9 +7,10 @@
  *   B has replaced A                      a restore must be told which
  *
  * (1) A history replaces its parent if the parent has no write that was unknown when the history
- *     began, and has stopped soon afterwards and first. A `chosen` history replaces all others in
- *     the same way.
+ *     began, and has stopped soon afterwards, before the history's first write. A `chosen` history
+ *     replaces all others in the same way.
  * (2) A history that never had data is meant only if there is no other.
+ * (3) A restored history without writes is not meant if a later state of its parent exists.
  */
 import { parseName, timeOfName } from '../names.ts';
 import { isIdle } from '../segment.ts';
@@ -25,6 +26,8 @@ export interface History extends Origin {
   firstMs: number;
   lastMs: number;
   writtenMs: number;
+  /** The time of the first change file with writes, or of the second snapshot. */
+  divergedMs: number;
   /** The time and key count of the latest snapshot. */
   snapshotMs: number;
   keys: number;
@@ -64,6 +67,8 @@ export class HistoryTree {
       if (file.is === 'changes' && isIdle(one)) continue;
       history.writtenMs = Math.max(history.writtenMs, atMs);
       history.hasData ||= file.is === 'changes' || file.keys > 0;
+      const divergedMs = file.is === 'changes' ? atMs : Math.max(history.baseMs, atMs);
+      history.divergedMs = Math.min(history.divergedMs, divergedMs);
       if (file.is === 'changes') continue;
       history.baseMs = Math.min(history.baseMs, atMs);
       if (atMs >= history.snapshotMs) [history.snapshotMs, history.keys] = [atMs, file.keys];
@@ -79,7 +84,7 @@ export class HistoryTree {
       ...(this.#records.originOf(id) ?? { ...unrecorded, id }),
       hosts: [...new Set(own.map(({ host }) => host))],
       shard: own.map(({ group }) => shardOf(group)).find((shard) => shard !== undefined),
-      ...{ baseMs: never, firstMs: never, lastMs: 0, writtenMs: 0 },
+      ...{ baseMs: never, firstMs: never, lastMs: 0, writtenMs: 0, divergedMs: never },
       ...{ snapshotMs: 0, keys: 0, hasData: false, sizeBytes: 0 },
     };
     this.#histories.set(id, history);
@@ -121,12 +126,21 @@ export class HistoryTree {
     ];
     const usable = preferences.reduce(preferring, begun);
     const replaced = this.#replaced(usable);
-    const heads = preferring(usable, (history) => !replaced.has(history));
+    const ends = preferring(usable, (history) => !replaced.has(history));
+    const heads = preferring(ends, (history) => !this.#isOutdatedCopy(history, ends));
     const hasData = this.#inherited((one) => one.hasData);
     return [...new Set(heads.map(({ shard }) => shard))].flatMap((shard) => {
       const rivals = heads.filter((one) => one.shard === shard);
       return rivals.some(hasData) ? rivals.filter(hasData) : rivals.slice(-1);
     });
+  }
+
+  /** See (3). */
+  #isOutdatedCopy(copy: History, others: readonly History[]): boolean {
+    if (copy.kind !== 'restored' || copy.divergedMs !== never) return false;
+    const isLater = ({ parent, seenMs }: History): boolean =>
+      parent === copy.parent && seenMs > copy.seenMs;
+    return others.some((one) => one.id === copy.parent || this.lineage(one).some(isLater));
   }
 
   /** Returns a test of whether a history or one of its ancestors passes `test`. */
@@ -161,7 +175,8 @@ export class HistoryTree {
 
   #yields(former: History, heir: History): boolean {
     this.#reachesMs ??= this.#reaches(this.stored);
-    const idleUntilMs = Math.min(this.#reachesMs.get(heir) ?? 0, heir.seenMs + overlapMsMax);
+    const reachMs = this.#reachesMs.get(heir) ?? 0;
+    const idleUntilMs = Math.min(reachMs, heir.divergedMs, heir.seenMs + overlapMsMax);
     return former.writtenMs <= heir.seenMs && former.lastMs <= Math.max(heir.seenMs, idleUntilMs);
   }
 
