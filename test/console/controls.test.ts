@@ -206,3 +206,27 @@ test("an embedded database's console outlasts a restart of the application", {
     await db.close();
   }
 });
+
+test('a transaction and SELECT outlast a visit to another view', { skip }, async (t) => {
+  const { port, url } = await startConsole(t);
+  await cli(port, 'SET k v');
+  const page = await openConsole(t, url, '#/commands');
+  await enter(page, 'SELECT 3\nMULTI');
+  await page.getByText('are sent when you enter EXEC').waitFor();
+  for (const name of ['Keys', 'Commands']) await page.getByRole('link', { name }).first().click();
+  await enter(page, 'SET k other\nEXEC');
+  await page.getByRole('log').getByText('QUEUED').waitFor();
+  assert.equal(await cli(port, 'GET k'), '"v"');
+});
+
+test('Delete spares a key that has replaced the expired one', { skip }, async (t) => {
+  const { port, url } = await startConsole(t);
+  await cli(port, 'SET lock mine EX 1000');
+  const page = await openConsole(t, url, '#/keys?key=lock');
+  await page.getByRole('button', { name: 'Delete…' }).click();
+  await page.clock.setFixedTime(Date.now() + 2_000_000);
+  await cli(port, 'SET lock theirs');
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+  await page.getByText('has run out').waitFor();
+  assert.equal(await cli(port, 'GET lock'), '"theirs"');
+});

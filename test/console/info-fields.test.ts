@@ -11,8 +11,8 @@ import { Client, Program, scratchDirectory, startServer } from '../system/progra
 const source = fileURLToPath(new URL('../../../src/', import.meta.url));
 const consoleDirectories = ['apps/console/model', 'apps/console/view'];
 const sharedRules = /(?:health|backup)-findings/;
-/** A Sentinel reports this only after a failure. */
-const rareFields = ['sentinel_last_save_status'];
+/** A Sentinel reports these only after a failure. */
+const rareFields = ['sentinel_last_save_status', 'sentinel_masters_without_quorum'];
 /** Only Valkey reports this, and the doctor checks Valkey too. */
 const valkeyFields = ['valkey_version'];
 

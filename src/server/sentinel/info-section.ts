@@ -1,5 +1,7 @@
 /** The Sentinel section of INFO: the Sentinel's state and its monitored primaries. */
+
 import type { InfoField, InfoSection } from '../../database/engine/info/info.ts';
+import { checkQuorum } from '../../topologies/sentinel/quorum-check.ts';
 import type { SentinelNode } from './node.ts';
 
 export function sentinelSection(node: SentinelNode): InfoSection {
@@ -21,6 +23,8 @@ export function sentinelSection(node: SentinelNode): InfoSection {
         ['sentinel_simulate_failure_flags', simulated],
       ];
       if (node.hasSaveFailed) fields.push(['sentinel_last_save_status', 'err']);
+      const stuck = [...primaries.values()].filter((one) => !checkQuorum(one).isMet).length;
+      if (stuck > 0) fields.push(['sentinel_masters_without_quorum', stuck]);
       for (const [i, primary] of [...primaries.values()].entries()) {
         const { address, isDown, isObjectivelyDown, name, peers, replicas } = primary;
         const status = isObjectivelyDown ? 'odown' : isDown ? 'sdown' : 'ok';

@@ -14,12 +14,16 @@ export interface Editing {
   readonly finish: () => void;
 }
 
-export function useEditing(keyed: OpenKey): Editing {
+/** After `deadlineMs`, a key of this name may be another one, such as the next holder's lock. */
+export function useEditing(keyed: OpenKey, deadlineMs = Number.POSITIVE_INFINITY): Editing {
   const may = useMay();
   const wasTried = useRef(false);
   return {
-    make(change) {
+    async make(change) {
       wasTried.current = true;
+      if (Date.now() > deadlineMs) {
+        throw new ApiError('The TTL that was shown has run out. Nothing was written.');
+      }
       // The dialog may be closed before the reply arrives.
       return makeChange(keyed, change, may).finally(() => wasTried.current || keyed.changed());
     },

@@ -3,10 +3,12 @@
  * after each request.
  *
  * (1) The page remembers the selected database.
- * (2) A transaction is held here until EXEC or DISCARD, and is then sent in one request.
+ * (2) A transaction is held here until EXEC or DISCARD, and is then sent in one request. Both
+ *     outlive the view, or a command that is entered after a visit to another view would run at
+ *     once.
  * (3) Other commands that change the state are refused, because they would have no effect.
  */
-import { useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { byteText } from '../../../common/base/byte-text.ts';
 import { splitWords } from '../../../common/base/words.ts';
 import { bytesOf, errorOf, listOf, type Reply } from '../../../common/replies/reply.ts';
@@ -41,11 +43,13 @@ const stateful = /^(?:watch|readonly|asking|client (?:no-evict|no-touch|import-s
 /** Leaves room for EXEC and ASKING. */
 const heldMax = requestCommandsMax - 2;
 
-export function useConnection({ address }: Session): Connection {
+/** A pasted line must see the effect of the line before it, without waiting for a redraw. */
+const state = { user: '', database: 0, count: 0, held: [] as readonly Entered[] };
+
+export function useConnection({ address, user }: Session): Connection {
+  if (state.user !== user) Object.assign(state, { user, database: 0, held: [] });
   const [answers, setAnswers] = useState<readonly Answered[]>([]);
-  const [held, setHeld] = useState<readonly Entered[]>([]);
-  // A pasted line must see the effect of the line before it, without waiting for a redraw.
-  const state = useRef({ database: 0, count: 0, held }).current;
+  const [held, setHeld] = useState(state.held);
   const hold = (next: readonly Entered[]): void => {
     state.held = next;
     setHeld(next);

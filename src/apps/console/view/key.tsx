@@ -108,7 +108,7 @@ export function KeyPanel(props: KeyPanelProps): VNode {
         <Fact name="Idle">{span(value.idle)}</Fact>
         {value.type === 'vectorset' && <VectorFacts keyed={key} />}
       </dl>
-      <KeyActions keyed={key} expiresMs={value.expiresMs} close={close} renamed={renamed}>
+      <KeyActions keyed={key} facts={value} close={close} renamed={renamed}>
         {reader && (
           <CopyButton
             text={shellCommand(reader, session.address, {
@@ -174,12 +174,15 @@ interface KeyFacts {
   readonly size: number;
   readonly bytes: number;
   readonly expiresMs: number;
+  /** When the key expires by the browser's clock, or infinity. */
+  readonly deadlineMs: number;
   readonly idle: number;
 }
 
 async function readKey(name: string, target: CommandTarget): Promise<KeyFacts> {
   const type = bytesOf(await runOne(['TYPE', name], target));
   const sizeCommand = type === 'string' ? 'STRLEN' : containers[type]?.sizeCommand;
+  const askedMs = Date.now();
   const replies = await run(
     [
       ['OBJECT', 'IDLETIME', name],
@@ -197,23 +200,24 @@ async function readKey(name: string, target: CommandTarget): Promise<KeyFacts> {
     size: numberOf(size),
     bytes: numberOf(memory),
     expiresMs: numberOf(expires),
+    deadlineMs: numberOf(expires) >= 0 ? askedMs + numberOf(expires) : Number.POSITIVE_INFINITY,
     idle: numberOf(idle),
   };
 }
 
 interface KeyActionsProps {
   readonly keyed: OpenKey;
-  readonly expiresMs: number;
+  readonly facts: KeyFacts;
   readonly close: () => void;
   readonly renamed: (name: string) => void;
   readonly children: VNode | undefined;
 }
 
-function KeyActions({ children, close, expiresMs, keyed, renamed }: KeyActionsProps): VNode {
+function KeyActions({ children, close, facts, keyed, renamed }: KeyActionsProps): VNode {
   const [asks, setAsks] = useState<'expire' | 'rename' | 'delete'>();
   const may = useMay();
   const { changed, name } = keyed;
-  const { finish, make } = useEditing(keyed);
+  const { finish, make } = useEditing(keyed, facts.deadlineMs);
   const shut = (): void => {
     setAsks(undefined);
     finish();
@@ -248,7 +252,9 @@ function KeyActions({ children, close, expiresMs, keyed, renamed }: KeyActionsPr
       <button type="button" class="plain" onClick={changed}>
         Refresh
       </button>
-      {asks === 'expire' && <Expiry name={name} make={make} expiresMs={expiresMs} close={shut} />}
+      {asks === 'expire' && (
+        <Expiry name={name} make={make} expiresMs={facts.expiresMs} close={shut} />
+      )}
       {asks === 'rename' && (
         <Editor
           title="Rename key"

@@ -88,8 +88,12 @@ export class Database {
     const queue = new CommandQueue({
       clock: platform.clock,
       commander,
-      refusal: (words) =>
-        forbidden(server.engine.registry, words)?.replace(/console.*/, 'playground'),
+      refusal(words) {
+        const refusal = forbidden(server.engine.registry, words);
+        // An unknown command makes the server abort an open transaction.
+        if (refusal !== undefined) commander.send([''], { bytesMax: 0 }, () => {});
+        return refusal?.replace(/console.*/, 'playground');
+      },
       lost: 'ERR The connection was closed',
       // The console's views expect each request to begin in database 0.
       undo: ([[name]]) => caller === 'browser' && name === 'SELECT' && commander.reset(),

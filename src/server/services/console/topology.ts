@@ -119,6 +119,7 @@ const dataNames = new RegExp(
   [
     '^(db\\d+|loading|role|raft_role|backup_(health|error|safe_\\w+)|\\w+_(status|refusal)',
     'paused_(actions|reason)|master_(host|port|link_down_since_seconds)|sentinel_tilt',
+    'min_slaves_good_slaves|connected_clients|maxclients',
     'raft_enabled|connected_slaves|sync_writes_(state|replicas))$',
   ].join('|'),
 );

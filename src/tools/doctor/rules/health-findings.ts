@@ -25,6 +25,18 @@ export function refusalFindings(info: Info): Finding[] {
     const view = refusal.startsWith('OOM') ? 'keys?tab=memory' : 'events';
     found.push({ level: 'bad', text: `${what} are refused: ${refusal}.`, view });
   }
+  if (info.text('write_refusal') === '' && info.text('min_slaves_good_slaves') === '0') {
+    const text = 'Writes are refused: no replica counts for min-replicas-to-write.';
+    found.push({ level: 'bad', text, view: 'topology' });
+  }
+  if (info.number('connected_clients') >= info.number('maxclients')) {
+    const text = 'New connections are refused: maxclients is reached.';
+    found.push({ level: 'bad', text, view: 'commands?tab=clients' });
+  }
+  if (info.number('sentinel_masters_without_quorum') > 0) {
+    const text = 'Too few Sentinels are reachable for a failover; see SENTINEL CKQUORUM.';
+    found.push({ level: 'bad', text, view: 'topology' });
+  }
   if (!['', 'none'].includes(info.text('paused_actions'))) {
     found.push({ level: 'bad', text: `Writes are paused (${info.text('paused_reason')}).` });
   }
