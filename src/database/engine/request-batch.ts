@@ -3,7 +3,7 @@
  * runs, so that their keys can be prefetched together. A key lookup is a chain of dependent memory
  * loads that usually miss the CPU cache: first a hash table slot, then the record that holds the
  * key. The chains of different keys are independent, so the CPU can overlap them when they are
- * interleaved (bench/request-batch.ts).
+ * interleaved.
  *
  *   parse all ──▶ hash the keys, load each slot ──▶ probe, load each record
  *             ──▶ repeat for the first member or field of each value that is a hash table

@@ -1,12 +1,14 @@
 /** The ACL command: managing users and permissions, and reading the ACL log. */
 
 import type { ReplyWriter } from '../../../common/resp/reply-writer.ts';
+import type { HeapUse } from '../../../storage/keyspace/heap-use.ts';
 import type { Denied } from '../../engine/acl/acl.ts';
 import { deniedInDryRun } from '../../engine/acl/dry-run.ts';
 import type { Permissions } from '../../engine/acl/permissions.ts';
 import { hasSpaces } from '../../engine/acl/rule-errors.ts';
 import type { Selector } from '../../engine/acl/selector.ts';
 import { defaultName } from '../../engine/acl/users.ts';
+import type { Args } from '../../engine/args.ts';
 import {
   type Command,
   type CommandDefinition,
@@ -15,7 +17,7 @@ import {
 } from '../../engine/command.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
-import { requireFreeHeap } from '../../engine/large-requests/heap-guard.ts';
+import { requireFreeHeap, requireHeapBytes } from '../../engine/large-requests/heap-guard.ts';
 import { takes } from '../../engine/registry/arity.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { replyHelp } from '../help.ts';
@@ -151,10 +153,15 @@ function cat({ args, engine, reply }: Context): void {
   replyTexts(reply, names);
 }
 
+function requireRoom(heap: HeapUse, args: Args): void {
+  requireFreeHeap(heap, args.count);
+  requireHeapBytes(heap, args.end(args.count - 1) - args.start(2));
+}
+
 /** ACL SETUSER username [rule ...] */
 function setUser({ args, engine, reply, session }: Context): void {
   for (let i = 2; i < args.count; i++) args.hide(i);
-  if (!session.repeats) requireFreeHeap(engine.heapUse, args.count - 3);
+  if (!session.repeats) requireRoom(engine.heapUse, args);
   const name = args.text(2);
   if (hasSpaces(name)) fail("ERR Usernames can't contain spaces or null characters");
   const user = engine.acl.users.changed(name, args.texts(3));
@@ -202,7 +209,7 @@ function getUser({ args, engine, reply }: Context): void {
 /** ACL SETROLE name [rule ...] */
 function setRole({ args, engine, reply, session }: Context): void {
   for (let i = 2; i < args.count; i++) args.hide(i);
-  if (!session.repeats) requireFreeHeap(engine.heapUse, args.count - 3);
+  if (!session.repeats) requireRoom(engine.heapUse, args);
   const name = args.text(2);
   const wrong = engine.acl.users.roles.change(name, args.texts(3));
   if (wrong !== undefined) fail(`ERR ${wrong}`);

@@ -30,7 +30,9 @@ export class Notes {
   }
 
   addLine(note: Omit<Note, 'count'>, count = 1): void {
-    this.#entries.push({ ...note, text: note.text.slice(0, textMax), count });
+    // A slice of a string keeps all of it in memory, so the part is copied.
+    const text = note.text.length > textMax ? [...note.text.slice(0, textMax)].join('') : note.text;
+    this.#entries.push({ ...note, text, count });
     if (this.#entries.length > 2 * entriesMax) this.#entries = this.#entries.slice(-entriesMax);
   }
 

@@ -83,9 +83,6 @@ function succeed(ctx: Context, name: string): void {
 function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0): void {
   if (session.repeats) return;
   requireFreeHeap(engine.heapUse, args.count);
-  for (let i = 2; i < args.count; i++) {
-    if (/^[$.]/.test(args.shown(i, 1))) checkPathLength(args.length(i));
-  }
   const addedBytes = args.end(args.count - 1) - args.start(1) + extraBytes;
   requireHeapBytes(engine.heapUse, addedBytes);
   if (indexerOf(engine).catalog.textBytes + addedBytes > textMegabytesMax * 2 ** 20) {
@@ -93,6 +90,15 @@ function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0)
       'LIMIT_OVER',
       `Index definitions, aliases and synonyms are limited to ${textMegabytesMax} MiB in total`,
     );
+  }
+}
+
+/** Call it before parsing, which compiles the paths. */
+function checkPaths({ args, engine, session }: Context): void {
+  if (session.repeats) return;
+  requireFreeHeap(engine.heapUse, args.count);
+  for (let i = 2; i < args.count; i++) {
+    if (/^[$.]/.test(args.shown(i, 1))) checkPathLength(args.length(i));
   }
 }
 
@@ -118,6 +124,7 @@ function create(ctx: Context, form: Form): void {
     ctx.reply.ok();
     return;
   }
+  checkPaths(ctx);
   const isReplayed = ctx.engine.isLoading || ctx.session.isPrimary || form !== 'strict';
   const definition = parseDefinition(args.text(1), new Words(args.texts(2)), isReplayed);
   if (
@@ -183,6 +190,7 @@ function alter(ctx: Context, form: Form): void {
     ctx.reply.ok();
     return;
   }
+  checkPaths(ctx);
   const definition = withFields(entry.definition, words);
   checkDefinitionSize(ctx);
   indexerOf(ctx.engine).settle();
