@@ -310,6 +310,8 @@ test('a user from ACL SETUSER is removed only with the lines that every member h
   const group = groupWithAclFiles();
   const [first, second, third] = group.members;
   runOn(group, first, 'ACL SETUSER app on nopass', 'ACL SAVE');
+  restart(group, first);
+  group.advance(4000);
   assert.deepEqual(usersAfterRestart(group, first), ['app', 'default']);
   for (const member of group.members) runOn(group, member, 'ACL SAVE');
   assert.deepEqual(usersAfterRestart(group, first), ['app', 'default']);

@@ -58,6 +58,8 @@ export class Removals {
   /** Called when the server has written these settings as the only ones of their kinds. */
   written(names: readonly string[], isReplaced: (name: string) => boolean): void {
     const kept = (name: string): boolean => !isReplaced(name);
+    const added = names.filter((name) => !this.#stated.has(name) || this.#copied.includes(name));
+    this.#raft.state.copied = [...this.#copied.filter(kept), ...added];
     this.#stated = new Set([...[...this.#stated].filter(kept), ...names]);
     this.#raft.state.stated = [...this.#recorded.filter(kept), ...names];
   }
@@ -81,7 +83,7 @@ export class Removals {
     const { consensus, isLeading, transport } = this.#raft;
     if (consensus.nowMs < this.#dueMs && !this.#isAsked) return;
     const dropped = this.#review();
-    const copied = Object.keys(dropped).filter((name) => this.#wasCopied(name));
+    const copied = Object.keys(dropped).filter((name) => this.#copied.includes(name));
     const report = { stated: [...this.#stated], dropped, copied };
     if (isLeading) this.#decide(report);
     else if (this.#isAsked || Object.keys(report.dropped).length > 0) {
@@ -163,17 +165,16 @@ export class Removals {
         if (value === undefined) delete configured[name];
         else configured[name] = digestOf(value);
       }
-      this.#raft.saveState({ configured, stated, written });
+      const copied = this.#copied.filter((name) => stated.includes(name));
+      this.#raft.saveState({ configured, copied, stated, written });
       this.#settings.ownConfiguration.revision++;
     }
     return Object.fromEntries(dropped.map((name) => [name, initial.get(name) ?? '']));
   }
 
   /** See (4). */
-  #wasCopied(name: string): boolean {
-    const { configured, written = {} } = this.#raft.state;
-    if (!(name in written)) return false;
-    return isAcl(name) ? !(name in configured) : written[name] !== configured[name];
+  get #copied(): readonly string[] {
+    return this.#raft.state.copied ?? [];
   }
 
   #isLeftOver(name: string): boolean {

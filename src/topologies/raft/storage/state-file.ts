@@ -37,6 +37,8 @@ export interface MemberState {
   written?: Readonly<Record<string, string>>;
   /** The settings that the configuration states, or has dropped; see settings/removals.ts. */
   stated?: readonly string[];
+  /** Those of them that CONFIG REWRITE or ACL SAVE has added. */
+  copied?: readonly string[];
   /** The leader's snapshot that the data stems from; see comparison/provenance.ts. */
   copy?: { readonly source: MemberId; readonly index: number };
 }
