@@ -31,7 +31,7 @@ const assumedMissing: ReadonlySet<string> = new Set([
   ...[payloadNeeds.redis88, payloadNeeds.starling],
   ...['bless', 'lmovem', 'saddex', 'spexpireat', 'zmove', 'zmovemember'],
 ]);
-const denial = /^(?:NOAUTH|NOPERM|WRONGPASS|DENIED) /;
+const denial = /^(?:NOAUTH|NOPERM|WRONGPASS|DENIED|ERR unknown command) /;
 const silenceMsMax = 2000;
 const replyBytesMax = 1024 * 1024;
 const namesMax = 128;
