@@ -110,10 +110,10 @@ test('an idle server may still run while its replacement starts', () => {
 test('a preview does not replace an idle server that stops after the preview has written', () => {
   const site = new Site();
   const production = write(site, site.start(durable), 'a');
-  const preview = write(site, running(site, durable), 'P');
+  write(site, site.start(durable), 'P');
   production.shutDown();
-  write(site, preview, 'Q');
-  assert.deepEqual(choices(site), ['a', 'aPQ']);
+  site.live(70);
+  assert.deepEqual(choices(site), ['a', 'aP']);
 });
 
 test('a copy that is only read is no rival', () => {
@@ -123,6 +123,15 @@ test('a copy that is only read is no rival', () => {
   write(site, production, 'b').shutDown();
   write(site, site.start(durable), 'c');
   assert.equal(restored(site), 'abc');
+});
+
+test('a copy that is written before its first snapshot is a rival', () => {
+  const site = new Site();
+  const old = write(site, site.start(durable), 'a');
+  old.shutDown();
+  write(site, site.start(durable), 'b').shutDown();
+  write(site, old.start(), 'L').shutDown();
+  assert.deepEqual(choices(site), ['aL', 'ab']);
 });
 
 test('an ID in the configuration does not settle a later fork', () => {
@@ -287,6 +296,20 @@ test('a server with save points does so after a crash, but not after a shutdown'
   site.bucket.isUnreachable = true;
   assert.equal(server.start().ask('GET', 'log'), 'abcd');
 });
+
+for (const isSaveNewer of [false, true]) {
+  test(`another history does not replace its RDB file (saved last: ${isSaveNewer})`, () => {
+    const site = new Site();
+    const server = write(site, site.start(`${recipe} --save 3600 1`), 'a');
+    site.bucket.isUnreachable = isSaveNewer;
+    if (isSaveNewer) write(site, server, 'b');
+    server.ask('SAVE');
+    write(site, server, isSaveNewer ? '' : 'b').machine.stop();
+    site.bucket.isUnreachable = false;
+    write(site, site.start(durable), 'P').shutDown();
+    assert.equal(server.start().ask('GET', 'log'), 'ab');
+  });
+}
 
 test('it loads its own RDB file if that is newer, and always one that was copied in', () => {
   const site = new Site();

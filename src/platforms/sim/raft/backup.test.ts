@@ -404,7 +404,6 @@ test("a restore drill under the group's own backup name does not stop its backup
   new Writer(production).run(5);
   production.advance(95_000);
   const drill = groupOn(bucket, 2, restoring);
-  drill.advance(5000);
   drill.ask(drill.leader, 'SET', 'log', 'drill');
   drill.advance(10_000);
   new Writer(production).run(90);

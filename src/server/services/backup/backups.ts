@@ -557,6 +557,7 @@ export class Backups implements BackupActivity {
     // A leader that has been replaced without knowing it cannot commit this entry, so it does not
     // store old data under the current time.
     if (server.replication.isRaftMember) server.replication.annotate([`${timeMark}${time.nowMs}`]);
+    if (this.provenance.snapshotStarts()) target.history.recordUnchanged();
     // Start the change log in the same event as the snapshot, so that no change is missed.
     if (isContinuous) this.#sender ??= this.#newSender(target, target.newStream());
     this.snapshotter.start(target, {

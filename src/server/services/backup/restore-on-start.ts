@@ -12,6 +12,7 @@
  * (5) If a primary without an AOF has an RDB file from its last run, it takes the newer of that
  *     file and the backup. A file that a shutdown has saved, or that an operator has put there
  *     since, is always loaded.
+ * (6) With save points, only the file's own history can overrule it, and only if it is restorable.
  */
 
 import { type Done, Failure } from '../../../common/platform/failure.ts';
@@ -34,6 +35,7 @@ import {
   gapCode,
   isRaftShard,
   noBackupCode,
+  noHistoryCode,
   planFor,
   pointText,
   severalBackups,
@@ -67,7 +69,8 @@ export function findBackup(server: RestoreHost, done: Found): void {
     if (isIfEmpty) refuse(done, 'restore-if-empty requires restore-from');
     else done(undefined);
   } else if (hasFiles instanceof Failure) refuse(done, `the data directory: ${hasFiles.message}`);
-  else if (!hasFiles || ownRdbMs(server) > 0) findSource(server, done);
+  else if (!hasFiles || (ownRdbMs(server) > 0 && reliesOnBackup(server))) findSource(server, done);
+  else if (ownRdbMs(server) > 0) findOwnHistory(server, done);
   else if (isIfEmpty) loadOwnFiles(server, done);
   else {
     const advice = 'Start without --restore-from, or with --restore-if-empty yes, to load it';
@@ -79,6 +82,36 @@ function loadOwnFiles(server: RestoreHost, done: Found): void {
   server.log.write('notice', 'The data directory is not empty, so the backup is not restored');
   server.backups.provenance.loading();
   server.event(() => done(undefined));
+}
+
+/** See (6). */
+function findOwnHistory(server: RestoreHost, done: Found): void {
+  const { backups, config, platform } = server;
+  const location = ownBackup(server);
+  const identities = identitiesIn(platform, config.text('restore-identity'));
+  const lacksKey =
+    config.text('backup-recipients') !== '' && config.text('restore-identity') === '';
+  if (typeof location !== 'string' || identities instanceof Failure || lacksKey) {
+    loadOwnFiles(server, done);
+    return;
+  }
+  const destination = `${splitLocation(location).path}@${backups.provenance.recordedId}`;
+  findSources(platform, { ...accessOf(config), identities, destination }, (sources) => {
+    if (sources instanceof Failure) {
+      if ([noBackupCode, noHistoryCode].includes(sources.code)) loadOwnFiles(server, done);
+      else refuse(done, sources.message);
+      return;
+    }
+    const [{ files, history }] = sources;
+    if (history === undefined || planFor(files, undefined) instanceof Failure) {
+      loadOwnFiles(server, done);
+      return;
+    }
+    // No operator has chosen this history, so it does not replace the others.
+    const beginning = { ...history.beginning, kind: 'restored' } as const;
+    const source = { ...sources[0], history: { ...history, beginning } };
+    restoreFrom(server, { source, to: undefined }, done);
+  });
 }
 
 /** Returns when the RDB file was written if it competes with the backup, or else 0; see (5). */

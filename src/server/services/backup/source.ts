@@ -52,6 +52,7 @@ type Destination = StoreAccess & Omit<HistoryWish, 'ids'> & { readonly destinati
 export const gapCode = 'EGAP';
 /** The code of the Failure for a destination that is missing or holds no backup files. */
 export const noBackupCode = 'ENOBACKUP';
+export const noHistoryCode = 'ENOHISTORY';
 
 /**
  * The longest expected interval between change files. An idle server uploads an empty change file
@@ -89,7 +90,8 @@ export function findSources(
   const wish = { ids, followsHeirs, second, location: destination };
   const end = (): void => {
     const unknown = ids.find((id) => !found.some(({ history }) => history?.tree.find(id)?.lastMs));
-    if (unknown !== undefined) done(new Failure('ENOENT', `${given} has no history ${unknown}`));
+    if (unknown !== undefined)
+      done(new Failure(noHistoryCode, `${given} has no history ${unknown}`));
     else done(found.length > 0 ? found : noBackup(destination));
   };
   const cut = path.lastIndexOf('/');

@@ -158,6 +158,11 @@ export class Membership {
       this.#put(this.#recordName({ kind: 'withdrawn', parent: joined.id }), done);
   }
 
+  /** Without this record, the history only counts as a rival sooner, so a failure is ignored. */
+  recordUnchanged(): void {
+    this.#put(this.#recordName({ kind: 'unchanged' }), () => {});
+  }
+
   #put(name: string, done: Done<undefined>): void {
     this.#where.store.put(this.#where.directory, name, new Uint8Array(0), done);
   }

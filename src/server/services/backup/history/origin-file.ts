@@ -15,7 +15,10 @@ export interface OriginFile {
   readonly created: string;
   /** When the file was written: at the start of the server's last run, or at its end. */
   readonly writtenMs: number;
-  /** The size and modification time of an RDB file that the server has loaded or written. */
+  /**
+   * The size, modification time and change time of an RDB file that the server has loaded or
+   * written.
+   */
   readonly rdb: string;
 }
 

@@ -47,6 +47,8 @@ export class Provenance {
   #asksAtUs = 0;
   #announcedId: string | undefined;
   #isUnchanged = false;
+  /** The history that a restore has begun in this run, until its first snapshot. */
+  #restored: Origin | undefined;
   #keys: number | undefined;
   #file: OriginFile | undefined;
   #rdb = '';
@@ -96,6 +98,20 @@ export class Provenance {
     this.isSettled = true;
     this.origin = undefined;
     this.#begin();
+    this.#restored = this.origin;
+  }
+
+  /** Called for each snapshot. Returns true for the first, if it has exactly the restored data. */
+  snapshotStarts(): boolean {
+    const { engine, replication } = this.#server;
+    const isFirst = this.#restored !== undefined && this.#restored === this.origin;
+    this.#restored = undefined;
+    return isFirst && engine.stats.changes === 0 && !replication.isReplica;
+  }
+
+  /** The history that the directory's record names. */
+  get recordedId(): string | undefined {
+    return readOriginFile(this.#server.platform.disk, this.#path)?.origin.id;
   }
 
   /** True if the data is that of the server's last run, in the same history. */
@@ -277,7 +293,9 @@ export class Provenance {
   #rdbStamp(): string {
     const { directory, platform } = this.#server;
     const stat = platform.disk.statNow(directory.rdbPath);
-    return stat instanceof Failure ? '' : `${stat.sizeBytes} ${stat.modifiedMs}`;
+    return stat instanceof Failure
+      ? ''
+      : `${stat.sizeBytes} ${stat.modifiedMs} ${stat.changedMs ?? 0}`;
   }
 
   /** A failure is ignored, because the directory may be read-only; see (1). */

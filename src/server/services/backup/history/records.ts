@@ -15,9 +15,10 @@ import type { StoredFile } from '../store.ts';
 /**
  * How a history began. `data`: with data files of unknown origin. `chosen`: with a restore for
  * which the operator named the history or its time. A `withdrawn` record says that the history's
- * server has discarded its data to replicate from the parent.
+ * server has discarded its data to replicate from the parent. An `unchanged` record says that the
+ * first snapshot has exactly the restored data.
  */
-const kinds = ['empty', 'data', 'restored', 'chosen', 'copied', 'withdrawn'] as const;
+const kinds = ['empty', 'data', 'restored', 'chosen', 'copied', 'withdrawn', 'unchanged'] as const;
 
 export interface Beginning {
   readonly kind: (typeof kinds)[number];
@@ -126,9 +127,15 @@ export class Records {
   /** Replicas that begin a history at once can differ in what they knew of its parent. */
   originOf(id: string): Origin | undefined {
     const rank = ({ parent, seenMs }: Origin): number => (parent === none ? 0 : seenMs);
-    const own = this.ofHistory(id).filter(({ kind }) => kind !== 'withdrawn');
+    const own = this.ofHistory(id).filter(
+      ({ kind }) => kind !== 'withdrawn' && kind !== 'unchanged',
+    );
     const best = own.sort((a, b) => rank(a) - rank(b)).at(-1);
     return best && { id, kind: best.kind, parent: best.parent, seenMs: best.seenMs };
+  }
+
+  beganUnchanged(id: string): boolean {
+    return this.ofHistory(id).some(({ kind }) => kind === 'unchanged');
   }
 
   isWithdrawn(id: string): boolean {

@@ -26,7 +26,7 @@ export interface History extends Origin {
   firstMs: number;
   lastMs: number;
   writtenMs: number;
-  /** The time of the first change file with writes, or of the second snapshot. */
+  /** The time of the first file that can have writes which the parent lacks. */
   divergedMs: number;
   /** The time and key count of the latest snapshot. */
   snapshotMs: number;
@@ -67,8 +67,9 @@ export class HistoryTree {
       if (file.is === 'changes' && isIdle(one)) continue;
       history.writtenMs = Math.max(history.writtenMs, atMs);
       history.hasData ||= file.is === 'changes' || file.keys > 0;
-      const divergedMs = file.is === 'changes' ? atMs : Math.max(history.baseMs, atMs);
-      history.divergedMs = Math.min(history.divergedMs, divergedMs);
+      const isFirst = file.is === 'snapshot' && history.baseMs === never;
+      if (!isFirst || !this.#records.beganUnchanged(history.id))
+        history.divergedMs = Math.min(history.divergedMs, atMs);
       if (file.is === 'changes') continue;
       history.baseMs = Math.min(history.baseMs, atMs);
       if (atMs >= history.snapshotMs) [history.snapshotMs, history.keys] = [atMs, file.keys];
