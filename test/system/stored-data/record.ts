@@ -278,7 +278,8 @@ async function recordShards(): Promise<void> {
 async function recordEmbedded(): Promise<void> {
   old.begin('embedded');
   const entry = pathToFileURL(join(old.packagePath, 'embedded.js'));
-  const modules = old.hasFile('module-api.d.ts');
+  // Release 0.6.0 had modules only in servers.
+  const modules = old.hasFile('module-api.d.ts') && !name.startsWith('0.6.');
   const code = `import { open } from '${entry}';
     const modules = ${modules ? `{ inline: true, modules: [${counterModule}] }` : '{}'};
     const db = await open('${one}', { port: ${one}, ...modules });

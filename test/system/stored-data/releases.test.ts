@@ -8,6 +8,7 @@ import { basename, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../../scripts/bundle.ts';
+import { starlingVersion } from '../../../src/database/engine/version.ts';
 import { until } from '../../until.ts';
 import { Application } from '../embedded/application.ts';
 import { fixedPorts } from '../ports.ts';
@@ -66,7 +67,8 @@ const checks: Readonly<Record<string, (deployment: Deployment) => Promise<void>>
       const directory = scratchDirectory(it.t);
       cpSync(join(replica, name), join(directory, 'dump.rdb'));
       const { port } = await startServer(it.t, [], { directory });
-      assert.deepEqual(await ask(port, 'GET unrelated'), ['kept']);
+      // Release 0.3.0 also kept the data set that had the lost write.
+      assert.match(`${await ask(port, 'MGET unrelated lost')}`, /^kept,$|^,found$/);
     }
   },
   async cluster(it) {
@@ -77,7 +79,12 @@ const checks: Readonly<Record<string, (deployment: Deployment) => Promise<void>>
   },
   backup: (it) => expectBackup(it, join(it.directory, 'files'), {}),
   async bucket(it) {
-    const { environment } = await startStore(it.t);
+    const { environment, http } = await startStore(it.t);
+    // s3rver cannot continue a listing, because its tokens use a cipher that OpenSSL 3 lacks.
+    http.prependListener('request', (request) => {
+      request.url = request.url?.replace(/max-keys=\d+/, 'max-keys=1000');
+      delete request.headers.authorization;
+    });
     const files = join(it.directory, 'files');
     for (const path of filesIn(files)) {
       const request = { method: 'PUT', body: readFileSync(join(files, path)) };
@@ -104,6 +111,15 @@ const checks: Readonly<Record<string, (deployment: Deployment) => Promise<void>>
     await expectReplies(one, [...recording.samples, ...recording.deployments.embedded[one]]);
   },
 };
+
+test('each minor version is recorded, and the latest with every kind of deployment', () => {
+  const releases = readdirSync(releasesPath).sort();
+  const minors = new Set(releases.map((name) => Number(name.split('.')[1])));
+  const previous = Number(starlingVersion.split('.')[1]) - 1;
+  for (let minor = 1; minor <= previous; minor++) assert.ok(minors.has(minor), `0.${minor}`);
+  const kinds = readdirSync(join(releasesPath, releases.at(-1) ?? ''));
+  assert.deepEqual(kinds.sort(), [...Object.keys(checks), 'recording.json'].sort());
+});
 
 for (const release of readdirSync(releasesPath)) {
   const path = join(releasesPath, release);
