@@ -11,12 +11,12 @@
  *     not reach, ends each run at a mark, and continues from there in its next run.
  */
 
-import { splitOnWhitespace } from '../../../common/base/ascii.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import { timeMark } from '../../../database/engine/feed.ts';
 import { skewMsMax } from './change-buffer.ts';
 import { ChangeSender } from './change-sender.ts';
 import { Continuity } from './continuity.ts';
+import { destinationDirectives, openTarget, recipientError } from './destination.ts';
 import { GroupSettings } from './group-settings.ts';
 import { type BackupActivity, BackupHealth, type BackupRole } from './health.ts';
 import { lookUpHistory } from './history/lookup.ts';
@@ -26,22 +26,10 @@ import { ListingSchedule } from './listing-schedule.ts';
 import { isMark } from './names.ts';
 import { findLogEnd } from './resumption.ts';
 import { Snapshotter } from './snapshotter.ts';
-import { accessOf, isDirectory, openStore, privateMode } from './stores.ts';
+import { isDirectory } from './stores.ts';
 import { StreamTime } from './stream-time.ts';
-import { sharedDirectory, Target } from './target.ts';
+import { sharedDirectory, type Target } from './target.ts';
 
-/** If any of these directives changes, the destination is opened and listed again. */
-const destinationDirectives = [
-  'backup-to',
-  'backup-name',
-  'backup-s3-endpoint',
-  'backup-s3-region',
-  'backup-s3-path-style',
-  'backup-s3-addressing-style',
-  'backup-s3-storage-class',
-  'backup-s3-encryption',
-  'backup-s3-role-from',
-] as const;
 /** A listing older than this is refreshed before a backup, in case another server has made one. */
 const freshUsMax = 2_000_000;
 /** The maximum time that shutdown waits for unsent changes. */
@@ -93,7 +81,7 @@ export class Backups implements BackupActivity {
         if (this.#sender?.hasBase === false) this.#endStream();
       },
     });
-    server.config.onApply(['backup-recipients'], () => this.#recipientError());
+    server.config.onApply(['backup-recipients'], () => recipientError(server));
     server.config.watch(destinationDirectives, () => this.#openDestination());
   }
 
@@ -199,16 +187,9 @@ export class Backups implements BackupActivity {
     return 'Another server makes these backups. Use the one whose backup_role is active';
   }
 
-  #recipientError(): string | undefined {
-    const recipients = splitOnWhitespace(this.#server.config.text('backup-recipients'));
-    const encryptor = this.#server.platform.encryption?.encrypt(recipients);
-    return encryptor instanceof Failure ? encryptor.message : undefined;
-  }
-
   /** Switches to the configured destination, or turns backups off. */
   #openDestination(): void {
-    const { config, platform, replication } = this.#server;
-    const to = config.text('backup-to');
+    const { replication } = this.#server;
     const wasOn = this.isOn;
     replication.stream.isStamped = false;
     // The old destination still gets the changes up to now.
@@ -217,27 +198,12 @@ export class Backups implements BackupActivity {
     this.#sender = undefined;
     this.#settings = undefined;
     this.#continuity.end();
-    const open = (): Target =>
-      new Target(
-        this.#server,
-        openStore(platform, to, { ...accessOf(config), dataMode: () => this.#dataMode() }),
-        config.text('backup-name'),
-      );
-    platform.mount?.keep?.(isDirectory(to));
-    this.#target = to === '' ? undefined : open();
+    this.#target = openTarget(this.#server);
     this.health = this.#target && new BackupHealth(this.#server, this, this.#target);
     this.snapshotter.destinationChanged();
     // A primary makes the backups itself unless a replica announces that it makes them. That
     // announcement is part of the replica's handshake.
     if (this.isOn !== wasOn) replication.link?.repeatHandshake();
-  }
-
-  /** Backup files are no more readable than the data. */
-  #dataMode(): number {
-    const { platform, raft } = this.#server;
-    const path = raft?.settings.backup.directory ?? platform.host.currentDirectory();
-    const stat = platform.disk.statNow(path);
-    return stat instanceof Failure ? privateMode : stat.mode;
   }
 
   tick(): void {

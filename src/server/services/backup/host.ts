@@ -143,6 +143,7 @@ export interface RestoreHost extends ServiceHost {
       startedEmpty(): void;
       loading(): void;
       hadRdb(): boolean;
+      readonly recordedId: string | undefined;
       restoring(beginning: Beginning): void;
     };
   };
