@@ -180,8 +180,8 @@ async function sessions(at: Address, isCluster = false): Promise<Clients> {
 /** A cache of pages, which are stored after a miss. */
 async function keyv(at: Address, isCluster = false): Promise<Clients> {
   const node = { socket: socketOf(at) };
-  const store = new KeyvRedis(isCluster ? { rootNodes: [node] } : node);
-  const cache = new Keyv(store, { throwOnErrors: true });
+  const store = new KeyvRedis(isCluster ? { rootNodes: [node] } : node, { throwOnErrors: true });
+  const cache = new Keyv(store);
   const path = zipf(10 * users, randomSequence());
   const lookUp = async (): Promise<void> => {
     const key = `/pages/${path()}`;

@@ -82,7 +82,7 @@ class Peer {
 
   private constructor(socket: Socket) {
     this.#socket = socket;
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       this.#heard.push(bytes);
       this.#look();
     });

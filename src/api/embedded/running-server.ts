@@ -49,7 +49,7 @@ export async function runOnThread(start: ServerStart, receive: Receive): Promise
   const worker = await startThread({ ...isolation(), workerData });
   let isReady = false;
   let why = 'its thread exited';
-  worker.on('error', (error) => {
+  worker.on('error', (error: Error) => {
     why = error.message;
   });
   worker.on('message', (message: FromServer) => {

@@ -4,7 +4,7 @@
  *
  * Plain `npm test` tries only the first fifth of a property's inputs. Every other run tries all.
  */
-import library from 'fast-check';
+import * as library from 'fast-check';
 import { isQuick } from './extent.conformance.ts';
 
 // biome-ignore lint/performance/noBarrelFile lint/performance/noReExportAll: only `assert` differs

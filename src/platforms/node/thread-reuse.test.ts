@@ -32,7 +32,7 @@ function setUp(t: TestContext, idleMs = 60_000) {
     process.off('worker', watch);
     clearInterval(keepAlive);
   });
-  const nextEvent = async () => (await events.next()).value[0];
+  const nextEvent = async () => (await events.next()).value?.[0];
   const start = <Data extends ThreadData>(kind: JobKind<Data>, data: Data) => {
     const reports: ThreadData[] = [];
     const results: unknown[] = [];

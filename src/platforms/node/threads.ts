@@ -132,7 +132,7 @@ class JobThread {
     this.#onIdle = onIdle;
     this.#worker = startWorker({ ...threadLimits(), workerData, transferList: [inbox] });
     this.#worker.on('message', (message: FromWorker) => this.#received(message));
-    this.#worker.on('error', (error) => this.#finish(new Failure('EJOB', error.message)));
+    this.#worker.on('error', (error: Error) => this.#finish(new Failure('EJOB', error.message)));
     this.#worker.on('exit', () => {
       const early = new Failure('EJOB', 'the thread exited before its job finished');
       closeGate(workerData.gate, () => this.#finish(this.isStopped ? failure('ECANCELED') : early));

@@ -41,7 +41,7 @@ class FakeServer {
   #serve(socket: Socket): void {
     const parser = new ReplyParser();
     socket.on('error', () => socket.destroy());
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       let at = 0;
       while (at < bytes.length) {
         // Skip an empty line between commands, which the reply parser does not accept.

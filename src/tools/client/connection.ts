@@ -62,7 +62,7 @@ export class Connection {
     this.#socket = socket;
     socket.setKeepAlive(true, keepAliveMs);
     socket.setNoDelay(true);
-    socket.on('data', (bytes) => this.#receive(bytes));
+    socket.on('data', (bytes: Buffer) => this.#receive(bytes));
     socket.on('end', () => this.#lose(new ConnectionLost('Server closed the connection', true)));
     socket.on('error', (error) => this.#lose(lossOf(error)));
     socket.on('close', () => this.#lose(new ConnectionLost('Server closed the connection', true)));

@@ -36,7 +36,7 @@ export class Wire {
   private constructor(socket: Socket, path: string) {
     this.#socket = socket;
     this.#path = path;
-    socket.on('data', (bytes) => this.#receive(bytes));
+    socket.on('data', (bytes: Buffer) => this.#receive(bytes));
     socket.on('error', (error) => this.#lose(error));
     socket.on('close', () => this.#lose(new Error('the server closed the connection')));
   }

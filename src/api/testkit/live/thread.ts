@@ -119,7 +119,7 @@ class Remote {
       else if (message.is === 'result') this.#take(message.id)?.resolve(message.result);
       else this.#take(message.id)?.reject(message.error);
     });
-    worker.on('error', (error) => this.#ended(error));
+    worker.on('error', (error: Error) => this.#ended(error));
     worker.on('exit', () => this.#ended(new Error('the server thread has exited')));
   }
 

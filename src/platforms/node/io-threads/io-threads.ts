@@ -100,7 +100,7 @@ export class IoThreadPool implements Exchange {
     worker.on('message', () => turn.endsSoon());
     // Must follow `on('message')`, because adding that listener undoes `unref`.
     worker.unref();
-    worker.on('error', (error) => {
+    worker.on('error', (error: Error) => {
       why = error.message;
     });
     worker.on('exit', () => {
