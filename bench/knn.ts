@@ -81,14 +81,14 @@ function readVectors(count: number): Float32Array[] {
   const end = file.lastIndexOf('"unkVector"');
   const prng = new Prng(1);
   const read: Float32Array[] = [];
-  for (let at = file.indexOf('"vectors":{'); read.length < count; ) {
+  for (let at = file.indexOf('"vectors":{'); read.length < count;) {
     const start = file.indexOf('":[', at) + 2;
     if (start > end) break;
     at = file.indexOf(']', start) + 1;
     const numbers = JSON.parse(file.toString('latin1', start, at)) as number[];
     read.push(Float32Array.from(numbers.slice(0, dimensions)));
   }
-  for (const words = read.length; read.length < count; ) {
+  for (const words = read.length; read.length < count;) {
     const other = read[prng.below(words)];
     read.push(read[prng.below(words)].map((value, i) => (value + other[i]) / 2));
   }
@@ -124,7 +124,7 @@ function leastEf(ask: Ask, truths: readonly Set<number>[]): number {
   };
   let high = k;
   while (!isEnough(high)) high *= 2;
-  for (let low = Math.max(k, high / 2); low < high; ) {
+  for (let low = Math.max(k, high / 2); low < high;) {
     const middle = (low + high) >>> 1;
     if (isEnough(middle)) high = middle;
     else low = middle + 1;

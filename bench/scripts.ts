@@ -122,7 +122,7 @@ async function open(
 /** Runs requests for `ms`, and returns how many of them fit in a round at the end of that time. */
 async function warmUp(clients: Clients, pipeline: number, ms: number): Promise<number> {
   let operations = pipeline;
-  for (const endMs = performance.now() + ms; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + ms; performance.now() < endMs;) {
     const startMs = performance.now();
     await clients.run(operations);
     const fitting = (operations * roundMs) / (performance.now() - startMs);

@@ -65,7 +65,7 @@ const socket = connect({ port: server.port, host: '127.0.0.1', noDelay: true }).
 /** Sends a pipeline of requests and waits for their integer replies. */
 async function exchange(block: Buffer): Promise<void> {
   socket.write(block);
-  for (let replies = 0; replies < pipeline; ) {
+  for (let replies = 0; replies < pipeline;) {
     const [text] = (await once(socket, 'data')) as [string];
     if (text.includes('-')) throw new Error(`the server answers ${text}`);
     replies += text.split('\n').length - 1;

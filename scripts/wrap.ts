@@ -21,7 +21,7 @@ interface Paragraph {
 export function wrapComments(text: string): string {
   const lines = text.split('\n').flatMap(openOneLiner);
   const wrapped: string[] = [];
-  for (let i = 0; i < lines.length; ) {
+  for (let i = 0; i < lines.length;) {
     const paragraph = paragraphAt(lines, i);
     if (paragraph === undefined) {
       wrapped.push(lines[i] ?? '');

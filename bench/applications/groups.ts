@@ -34,7 +34,7 @@ export function startGroups(peers: Peers, { args, replicas }: Setup): Promise<Se
 export async function untilIdle(servers: readonly Server[]): Promise<void> {
   if (idleMs === 0 || servers.length === 0) return;
   await sleep(idleMs);
-  for (let isIdle = false; !isIdle; ) {
+  for (let isIdle = false; !isIdle;) {
     const watches = servers.map(({ pid }) => cpuStopwatch([pid]));
     await sleep(1000);
     isIdle = watches.every((seconds) => seconds() < idleShareMax);

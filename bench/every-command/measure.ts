@@ -87,7 +87,7 @@ function countsAfter({ steps }: Input, counts: number[], loads: number[]): numbe
 /** Runs until V8's compiler threads have been nearly idle for some runs, or until a time limit. */
 async function warmUp(trial: Trial, clock: CpuClock, effort: number): Promise<void> {
   const endMs = performance.now() + warmUpMsMax * effort;
-  for (let quiet = 0; quiet < 3 * effort && performance.now() < endMs; ) {
+  for (let quiet = 0; quiet < 3 * effort && performance.now() < endMs;) {
     const [allUs, mainUs] = [clock.readUs(), clock.mainThreadUs()];
     await trial.run(clock);
     quiet = 0.9 * (clock.readUs() - allUs) < clock.mainThreadUs() - mainUs ? quiet + 1 : 0;

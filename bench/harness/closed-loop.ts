@@ -44,9 +44,7 @@ export interface ClosedLoop {
 export type BatchSource = () => Buffer;
 
 export type ReplySize =
-  | { readonly bytes: number }
-  | { readonly lines: number }
-  | { readonly replies: number };
+  { readonly bytes: number } | { readonly lines: number } | { readonly replies: number };
 
 export async function runClosedLoop(loop: ClosedLoop): Promise<ClientFigures> {
   const clients = await LoopClients.open(loop);

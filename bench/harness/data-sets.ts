@@ -107,7 +107,7 @@ export function writeAof(directory: string, { command, keyBytes }: DataSet, keys
   mkdirSync(files, { recursive: true });
   writeFileSync(join(files, 'appendonly.aof.manifest'), `file ${name} seq 1 type b\n`);
   const file = openSync(join(files, name), 'w');
-  for (let key = 0; key < keys; ) {
+  for (let key = 0; key < keys;) {
     let at = 0;
     for (let i = 0; i < poolKeys && key < keys; at += requests[i++].length) {
       writeDigits(pool, at + numbersAt[i], key++, keyNumber.length);

@@ -19,7 +19,7 @@ export class ReplyCount {
   /** Returns the number of replies that end within bytes[0, length). */
   take(bytes: Uint8Array, length: number): number {
     let whole = 0;
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       if (this.#skipped > 0) {
         const step = Math.min(this.#skipped, length - at);
         this.#skipped -= step;

@@ -94,7 +94,7 @@ leaf('walk over an element of 128', 128, () => {
 
 leaf('the same with one look at each', 128, () => {
   let sum = 0;
-  for (let at = 6; at !== 0; ) {
+  for (let at = 6; at !== 0;) {
     at = readOne(arena, node, at, element);
     sum += element.start;
   }
@@ -128,7 +128,7 @@ const cursor = new QuicklistCursor(arena);
 
 leaf('walk over an element of 10,000', 10_000, () => {
   let sum = 0;
-  for (cursor.start(arena, list, true); cursor.next(); ) {
+  for (cursor.start(arena, list, true); cursor.next();) {
     cursor.read(element);
     sum += element.start;
   }

@@ -156,7 +156,7 @@ function load(file: Uint8Array): number {
     sanitizes: false,
     replaces: false,
   });
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const progress = reader.step(pieceBytes);
     if (progress === 'done') return reader.keysLoaded;
     if (progress === 'failed') throw new Error(reader.error?.lines.join('\n'));

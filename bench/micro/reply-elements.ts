@@ -62,7 +62,7 @@ const { member } = cursor;
 for (const range of [10, 100]) {
   leaf(`range of ${range} of a million members, one by one`, 1, () => {
     cursor.seek(ref, random.below(members - range));
-    for (let left = range; left > 0; ) {
+    for (let left = range; left > 0;) {
       reply.bulk(member.bytes, member.start, member.end);
       if (--left > 0) cursor.next();
     }
@@ -72,7 +72,7 @@ for (const range of [10, 100]) {
 
   leaf(`range of ${range} of a million members, loaded ahead, in one go`, 1, () => {
     cursor.enter(ref, random.below(members - range));
-    for (let left = range; left > 0; ) {
+    for (let left = range; left > 0;) {
       const taken = cursor.take(left, true);
       replyKeys(reply, arena, cursor.records, taken);
       left -= taken;

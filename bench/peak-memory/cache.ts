@@ -58,7 +58,7 @@ export class Cache {
       const missingBytes = shape.share * limitBytes - usedBytes;
       if (missingBytes <= 0 || info.evicted_keys !== '0' || this.writer.refusal) return;
       // No item takes as much as 1,500 bytes.
-      for (const end = this.items + missingBytes / 1500; this.items < end; ) {
+      for (const end = this.items + missingBytes / 1500; this.items < end;) {
         await this.writer.send(requests, blockItems, () => this.items++);
       }
       await this.writer.drain();

@@ -42,7 +42,7 @@ export async function runWorkload(workload: Workload, port: number, maxmemory: n
     };
     const repeatJob = async (): Promise<void> => {
       if (phase.job === undefined) return;
-      for (let isLast = false; !isLast; ) {
+      for (let isLast = false; !isLast;) {
         await sleep(jobPauseMs);
         isLast = !lasts();
         await jobs[phase.job](control, port);

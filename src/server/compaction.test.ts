@@ -45,8 +45,8 @@ class Cache extends TestServer {
     const [db] = this.keyspace.databases;
     const { length } = this.#keys;
     let peak = 0;
-    for (let written = 0; written < limitBytes / 2; ) {
-      for (const end = written + 64 * 1024; written < end; ) {
+    for (let written = 0; written < limitBytes / 2;) {
+      for (const end = written + 64 * 1024; written < end;) {
         const bytes = sizes[this.#keys.length % sizes.length];
         this.#add(bytes);
         written += bytes;

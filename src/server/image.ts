@@ -96,7 +96,7 @@ export function addKeys(server: Server, keyspace: Keyspace): void {
   const found: number[] = [];
   for (const db of keyspace.databases) {
     if (db.size > 0) requests.run('SELECT', db.index);
-    for (let cursor = db.size > 0 ? 0 : -1; cursor >= 0; ) {
+    for (let cursor = db.size > 0 ? 0 : -1; cursor >= 0;) {
       found.length = 0;
       cursor = db.traversal.collect(cursor, found);
       for (const ref of found) {

@@ -90,7 +90,7 @@ async function exported(page: Page, button: string): Promise<string[]> {
 async function listAll(page: Page): Promise<number> {
   const status = page.locator('.side .status');
   const table = page.getByRole('table', { name: 'Keys', exact: true });
-  for (let shown = 0; ; ) {
+  for (let shown = 0; ;) {
     await status.filter({ hasText: /found/, hasNotText: 'Stop' }).waitFor();
     const text = await status.innerText();
     if (!text.includes('Continue')) shown += Number(await table.getAttribute('aria-rowcount')) - 1;

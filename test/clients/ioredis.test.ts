@@ -114,7 +114,7 @@ const cases: Readonly<Record<string, (connect: Connect) => Promise<void>>> = {
   'loses no update when all watch the key they change': async (connect) => {
     const clients = Array.from({ length: 5 }, () => connect());
     const raise = async (redis: Redis): Promise<void> => {
-      for (let done = 0; done < 20; ) {
+      for (let done = 0; done < 20;) {
         await redis.watch('n');
         const n = Number(await redis.get('n'));
         const replies = await redis

@@ -82,7 +82,7 @@ test('a live Valkey cluster migrates to Starling, and back', { skip }, async (t)
   const counted = new Map<string, number>();
   let isOver = false;
   const write = async (name: string): Promise<void> => {
-    for (let i = 0; !isOver; ) {
+    for (let i = 0; !isOver;) {
       const key = `${name}:${i % 200}`;
       try {
         await client.set(key, i);

@@ -48,7 +48,7 @@ function commandsOf({ directory }: RunningServer): Words[] {
   assert(name !== undefined, 'there is an incremental file');
   const text = readFileSync(join(logs, name), 'latin1');
   const commands: Words[] = [];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const [count, from] = headerAt(text, at, '*');
     const words: string[] = [];
     at = from;
@@ -164,7 +164,7 @@ test('random commands are propagated as in Redis', async (t) => {
   const connections = await Promise.all(
     [0, 1].map(() => Promise.all([peer.connect(), own.connect()])),
   );
-  for (let sent = 0; sent < commandsDrawn; ) {
+  for (let sent = 0; sent < commandsDrawn;) {
     const step = generator.batch();
     await sendBoth(
       connections[step.connection],

@@ -280,7 +280,7 @@ function assertReadAgain({ keyspace, second }: Bench): void {
 function assertUsable({ bytesBefore, keyspace }: Bench): void {
   for (const db of keyspace.databases) {
     const found: number[] = [];
-    for (let place = 0; place >= 0; ) place = db.traversal.collect(place, found);
+    for (let place = 0; place >= 0;) place = db.traversal.collect(place, found);
     for (const ref of found) use(keyspace, ref);
     keyspace.empty(db, false);
   }

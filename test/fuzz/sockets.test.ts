@@ -110,7 +110,7 @@ function randomLength(random: Prng): number {
 
 async function sendInFragments(socket: Socket, text: string, random: Prng): Promise<void> {
   const bytes = Buffer.from(text, 'latin1');
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = random.chance(0.02) ? bytes.length : 1 + randomLength(random);
     socket.write(bytes.subarray(at, at + length));
     at += length;

@@ -20,7 +20,7 @@ export function contentsOf(node: Node): Contents {
   const streams: string[] = [];
   for (const db of keyspace.databases) {
     const found: number[] = [];
-    for (let place = 0; place >= 0; ) place = db.traversal.collect(place, found, 'stored');
+    for (let place = 0; place >= 0;) place = db.traversal.collect(place, found, 'stored');
     for (const ref of found) {
       const key = keyspace.keyOf(ref);
       const name = `${latin1(key, 0, key.length)}${db.index === 0 ? '' : ` in db${db.index}`}`;
@@ -49,12 +49,12 @@ function elementsOf({ arena, values }: Keyspace, ref: number): string[] {
     elements.push(textOf(value).replace(/^(HYLL.{4}).{8}/s, '$1'));
   } else if (type === types.hash) {
     const cursor = new HashCursor(arena);
-    for (cursor.begin(ref); cursor.next(); ) {
+    for (cursor.begin(ref); cursor.next();) {
       elements.push(`${textOf(cursor.field)}=${textOf(cursor.value)}@${cursor.time}`);
     }
   } else if (type === types.set) {
     const cursor = new SetCursor(arena);
-    for (cursor.begin(ref); cursor.next(); )
+    for (cursor.begin(ref); cursor.next();)
       elements.push(`${textOf(cursor.member)}@${cursor.time}`);
   } else if (type === types.zset) {
     const { cursor } = values.zsets;

@@ -368,7 +368,7 @@ class Life {
     let isDisturbed = false;
     let nextMs = startMs;
     let wrong: unknown;
-    for (let turn = 0; !isOver(1) || isDisturbed || this.flushed === undefined; ) {
+    for (let turn = 0; !isOver(1) || isDisturbed || this.flushed === undefined;) {
       await this.#writeForSecond();
       if (wrong !== undefined) throw wrong;
       if (isDisturbed || Date.now() < nextMs) continue;

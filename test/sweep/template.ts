@@ -149,7 +149,7 @@ function numbered(text: string, size: number): (i: number) => string {
 
 function repeated(textOf: (i: number) => string, size: number): Buffer {
   const chunks: Buffer[] = [];
-  for (let i = 1; i <= size; ) {
+  for (let i = 1; i <= size;) {
     let text = '';
     for (const last = Math.min(size, i + repeatsPerChunk); i <= last; i++) text += textOf(i);
     chunks.push(Buffer.from(text, 'latin1'));

@@ -29,7 +29,7 @@ test('a large snapshot and its changes are uploaded to a bucket and restored', a
   const writer = await Client.connect(t, backed.port);
   await writer.run('DEBUG', 'POPULATE', '120', 'key', '100000');
   await writer.run('CONFIG', 'SET', 'backup-schedule', '10s');
-  for (let text = ''; !/backup_last_size:12\d{6}\r/.test(text); ) {
+  for (let text = ''; !/backup_last_size:12\d{6}\r/.test(text);) {
     text = await writer.run('INFO', 'persistence');
   }
   await writer.run('SET', 'last', 'one');
@@ -56,7 +56,7 @@ test('a server starts from a point in time of a backup with server-side encrypti
   const to = ['--backup-to', place, '--backup-name', 'one', '--backup-changes-every', '1'];
   const server = await startServer(t, [...to, ...encryption, '--save', ''], { environment });
   const client = await Client.connect(t, server.port);
-  for (let text = ''; !/backup_changes_status:ok/.test(text); ) {
+  for (let text = ''; !/backup_changes_status:ok/.test(text);) {
     text = await client.run('INFO', 'persistence');
   }
   const secondNow = async (): Promise<number> =>

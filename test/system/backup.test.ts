@@ -32,7 +32,7 @@ function backup(...args: string[]): Promise<ToolResult> {
 }
 
 async function sent(client: Client): Promise<void> {
-  for (let text = ''; !/backup_changes_status:ok/.test(text); ) {
+  for (let text = ''; !/backup_changes_status:ok/.test(text);) {
     text = await client.run('INFO', 'persistence');
   }
 }

@@ -98,7 +98,7 @@ test('many clients get their replies in order, however their requests are split'
         if (received.length >= expected.length) done();
       });
     });
-    for (let at = 0; at < all.length; ) {
+    for (let at = 0; at < all.length;) {
       const end = at + 1 + random.below(random.chance(0.1) ? 50_000 : 400);
       socket.write(all.subarray(at, end));
       at = end;

@@ -128,7 +128,7 @@ async function copyOpen(source: fs.FileHandle, to: string): Promise<void> {
   const { size } = await source.stat();
   const piece = Buffer.allocUnsafe(Math.min(size, pieceBytes));
   await writeSynced(to, async (file) => {
-    for (let at = 0; at < size; ) {
+    for (let at = 0; at < size;) {
       const { bytesRead } = await source.read(piece, 0, Math.min(piece.length, size - at), at);
       // The server has undone a short write.
       if (bytesRead === 0) return;

@@ -81,7 +81,7 @@ export class Recorder {
     const starts = this.#starts.slice(-countMax - 1);
     return starts.slice(1).map((end, i) => {
       const words: string[] = [];
-      for (let at = starts[i]; at < end; ) {
+      for (let at = starts[i]; at < end;) {
         const from = at + headBytes;
         at = from + this.#bytes.readUInt32LE(at);
         words.push(unicodeText(this.#bytes.toString('latin1', from, at)));

@@ -146,7 +146,7 @@ export function scriptFrom(scriptPath: string, cachedData?: Buffer): Script {
     const bytes = Buffer.allocUnsafe(end + tail.length);
     bytes.write(head);
     bytes.write(tail, end);
-    for (let at = head.length; at < end; ) {
+    for (let at = head.length; at < end;) {
       const count = readSync(fd, bytes, at, end - at, null);
       if (count === 0) throw new Error(`${scriptPath} was truncated while it was read`);
       at += count;

@@ -30,7 +30,7 @@ export function readEscaped(bytes: Uint8Array, start: number, end: number): stri
   const source = bytes.subarray(start, end);
   const units: number[] = [];
   let text = '';
-  for (let at = 0; at < source.length; ) {
+  for (let at = 0; at < source.length;) {
     let count = 0;
     while (at < source.length && count < chunkLength) {
       let code = bytes[start + at];

@@ -80,7 +80,7 @@ function writeLiterals(
   at: number,
 ): number {
   let out = at;
-  for (let next = from; next < to; ) {
+  for (let next = from; next < to;) {
     const runEnd = Math.min(next + literalMax, to);
     target[out++] = runEnd - next - 1;
     while (next < runEnd) target[out++] = source[next++];

@@ -161,19 +161,10 @@ export interface RunningProgram {
 
 /** `SIGBREAK` is Ctrl-Break and occurs only on Windows. */
 export type SignalName =
-  | 'SIGTERM'
-  | 'SIGINT'
-  | 'SIGBREAK'
-  | 'SIGHUP'
-  | 'SIGALRM'
-  | 'SIGUSR2'
-  | 'SIGCONT';
+  'SIGTERM' | 'SIGINT' | 'SIGBREAK' | 'SIGHUP' | 'SIGALRM' | 'SIGUSR2' | 'SIGCONT';
 
 export type KernelSetting =
-  | 'overcommit_memory'
-  | 'transparent_hugepage'
-  | 'somaxconn'
-  | 'clocksource';
+  'overcommit_memory' | 'transparent_hugepage' | 'somaxconn' | 'clocksource';
 
 export interface HostMemory {
   /** The resident set size of the whole process. */

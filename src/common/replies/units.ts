@@ -1,13 +1,7 @@
 /** Formats numbers with their units. The results are unambiguous and short enough for a table. */
 
 export type Unit =
-  | 'count'
-  | 'bytes'
-  | 'micros'
-  | 'seconds'
-  | 'percent'
-  | 'perSecond'
-  | 'bytesPerSecond';
+  'count' | 'bytes' | 'micros' | 'seconds' | 'percent' | 'perSecond' | 'bytesPerSecond';
 
 /** The placeholder for an unknown value. An unknown value must never be displayed as zero. */
 export const unknown = '–';

@@ -338,7 +338,7 @@ export class ReplyWriter extends ReplyChunks {
    * system.
    */
   #copyInParts(bytes: Uint8Array, start: number, end: number): void {
-    for (let from = start; from < end && !this.isOverflown; ) {
+    for (let from = start; from < end && !this.isOverflown;) {
       const room = this.roomForPart(copySlackBytes);
       const to = Math.min(end, from + room);
       this.#copy(bytes, from, to);
@@ -407,7 +407,7 @@ export class ReplyWriter extends ReplyChunks {
 
   #characters(text: string): void {
     if (text.length > replyPooledBytesMax && this.splitsElements) {
-      for (let from = 0; from < text.length && !this.isOverflown; ) {
+      for (let from = 0; from < text.length && !this.isOverflown;) {
         const part = text.slice(from, from + this.roomForPart(0));
         this.at = writeLatin1(part, this.bytes, this.at);
         from += part.length;

@@ -73,7 +73,7 @@ for (const { changes, fill, type } of kinds) {
         .sort((a, b) => deadlines.get(a)! - deadlines.get(b)!);
       const ref = keyspace.databases[0].find(Uint8Array.of(0x6b), 0, 1);
       const expired: string[] = [];
-      for (let had = -1; had < expired.length; ) {
+      for (let had = -1; had < expired.length;) {
         had = expired.length;
         const some = new ByteList();
         keyspace.values.timesOf(type).deleteOldest(ref, Number.POSITIVE_INFINITY, 100, some);

@@ -32,7 +32,7 @@ export function propagateValue(ctx: Context, index: number): void {
 function* listElements({ keyspace }: Context, ref: number): Generator<FeedPart[]> {
   const { lists } = keyspace.values;
   const element = new Element();
-  for (lists.walk(ref, 0, true); lists.next(); ) {
+  for (lists.walk(ref, 0, true); lists.next();) {
     lists.read(element);
     yield [element.bytes.slice(element.start, element.end)];
   }

@@ -51,7 +51,7 @@ export function replyEntries(
   count: number,
 ): void {
   run.end = at;
-  for (let left = count; left > 0; ) {
+  for (let left = count; left > 0;) {
     left -= writeRun(reply, arena, listpack, run.end, left);
     if (left === 0) return;
     read(arena, listpack, run.end, element);
@@ -149,7 +149,7 @@ export function replyKeys(
   records: Int32Array,
   count: number,
 ): void {
-  for (let i = 0; i < count; ) {
+  for (let i = 0; i < count;) {
     let to = reply.roomFor(bulkBytesMax);
     const target = reply.roomView;
     const toMax = reply.roomEnd - bulkBytesMax;

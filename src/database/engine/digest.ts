@@ -62,7 +62,7 @@ export class Digester {
       if (db.size === 0) continue;
       all.mixWord(db.index);
       const found: number[] = [];
-      for (let place = 0; place >= 0; ) {
+      for (let place = 0; place >= 0;) {
         found.length = 0;
         place = db.traversal.collect(place, found, 'stored');
         for (const ref of found) {

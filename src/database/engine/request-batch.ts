@@ -350,7 +350,7 @@ export class RequestBatch {
     if (this.#keys === 0) return false;
     let other = this.#latestEnd;
     if (end - start !== other - this.#latestStart) return false;
-    for (let at = end; at > start; ) if (bytes[--at] !== bytes[--other]) return false;
+    for (let at = end; at > start;) if (bytes[--at] !== bytes[--other]) return false;
     return true;
   }
 }

@@ -198,8 +198,7 @@ export class Lexer {
   #word(): string {
     const start = this.#at;
     let end = start + 1;
-    for (let code = this.#codeAt(end); isLetter(code) || isDigit(code); )
-      code = this.#codeAt(++end);
+    for (let code = this.#codeAt(end); isLetter(code) || isDigit(code);) code = this.#codeAt(++end);
     this.#at = end;
     const found = this.#text.slice(start, end);
     const keyword = found.length <= 'function'.length ? reserved.get(found) : undefined;

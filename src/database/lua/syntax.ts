@@ -93,19 +93,7 @@ export interface CallExpression {
 }
 
 export type BinaryOperator =
-  | '+'
-  | '-'
-  | '*'
-  | '/'
-  | '%'
-  | '^'
-  | '..'
-  | '=='
-  | '~='
-  | '<'
-  | '<='
-  | '>'
-  | '>=';
+  '+' | '-' | '*' | '/' | '%' | '^' | '..' | '==' | '~=' | '<' | '<=' | '>' | '>=';
 
 export interface BinaryExpression {
   readonly is: 'binary';

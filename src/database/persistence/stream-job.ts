@@ -83,7 +83,7 @@ class Pieces implements ByteSink {
   }
 
   write(bytes: Uint8Array, start: number, end: number): void {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const count = Math.min(end - at, pieceBytes - this.#length);
       copyShared(bytes, at, at + count, this.#memory, this.#free[0] * pieceBytes + this.#length);
       this.#length += count;

@@ -111,7 +111,7 @@ export class SimClient implements ConnectionHandler {
   }
 
   received(bytes: Uint8Array, end: number): void {
-    for (let at = 0; at < end; ) {
+    for (let at = 0; at < end;) {
       const reply = this.#parser.next(bytes, at, end);
       at = this.#parser.position;
       if (reply === undefined) break;

@@ -86,7 +86,7 @@ export class RequestRunner {
     const { count } = batch;
     if (count > 1) batch.preload(engine, engine.keyspace.databases[session.database]);
     let after = batch.position;
-    for (let i = 0; i < count; ) {
+    for (let i = 0; i < count;) {
       if (!this.#connection.mayRun()) {
         after = batch.starts[i];
         break;
@@ -115,7 +115,7 @@ export class RequestRunner {
     const { batch, engine } = this.#server;
     if (!batch.isRow) batch.preload(engine, engine.keyspace.databases[session.database]);
     let after = batch.position;
-    for (let i = 0; i < batch.count; ) {
+    for (let i = 0; i < batch.count;) {
       if (!this.#connection.mayRun()) {
         after = batch.starts[i];
         break;

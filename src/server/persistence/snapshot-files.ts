@@ -51,7 +51,7 @@ export function writeSnapshotNow(
     const file = new RdbFile(arena, platform.disk, { ...plan, ...bulk, askForRoom });
     // Some file systems cannot even create a file when they are full.
     if (!isOptional && isOutOfSpace(file.openFailure)) hasNewRoom = budget.makeRoom(path);
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       const { keys } = file;
       isDone = file.step(keyDelayUs >= 1 ? 1 : unitsAtOnce);
       if (keyDelayUs > 0) platform.host.stall(Math.round((file.keys - keys) * keyDelayUs));

@@ -135,7 +135,7 @@ export class Defragmenter {
         return ref;
       },
     );
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       isDone = keys.next().done === true;
       yield;
       for (const key of large.splice(0)) yield* this.#largeValue(db, key, relocation);

@@ -155,7 +155,7 @@ export class Reclaimer {
     const { tables, values } = this.#host;
     for (const root of indexes) tables.free(root);
     const records = this.#records;
-    for (let entry = 0; entry >= 0; ) {
+    for (let entry = 0; entry >= 0;) {
       records.length = 0;
       entry = tables.takeSegment(keys, entry, records);
       for (const ref of records) values.free(ref);

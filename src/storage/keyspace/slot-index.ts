@@ -72,7 +72,7 @@ export class SlotIndex {
     if (root === 0) return;
     const lengthMax = found.length + limit;
     const size = this.#tables.directorySize(root);
-    for (let entry = 0; entry < size && found.length < lengthMax; ) {
+    for (let entry = 0; entry < size && found.length < lengthMax;) {
       entry = this.#tables.recordsOfSegment(root, entry, found);
     }
     if (found.length > lengthMax) found.length = lengthMax;

@@ -367,7 +367,7 @@ export class Allocator {
     const runs = this.paged.runsIn(chunk);
     if (runs === undefined) return slabs;
     const table = pageTableOf(this.#arena, chunk);
-    for (let at = tablePages; at < chunkPages; ) {
+    for (let at = tablePages; at < chunkPages;) {
       const slab = this.#slabOf[(chunk << chunkPageShift) + at];
       if (slab === none) at += -table[at] || runs.freeLengthAt(at);
       else {

@@ -121,7 +121,7 @@ export function copyTaken(
     for (let page = start; page < end; page++) copied(page);
   };
   let start = 0;
-  for (let page = 0; page < chunkPages; ) {
+  for (let page = 0; page < chunkPages;) {
     const taken = takenFrom(table, page);
     if (taken === 0) {
       copyPages(start, page);

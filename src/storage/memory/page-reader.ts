@@ -120,7 +120,7 @@ export class PageReader {
     }
     this.#touch(refs, firsts, count);
     this.#touch(refs, lasts, count);
-    for (let i = 0, to = at >> 3; i < count; ) {
+    for (let i = 0, to = at >> 3; i < count;) {
       const chunk = refs[i] >>> chunkShift;
       const start = firsts[i++] >> 1;
       while (i < count && firsts[i] === lasts[i - 1] + 1 && refs[i] >>> chunkShift === chunk) i++;
@@ -158,7 +158,7 @@ export class PageReader {
     const { copyOf } = this.#chunk(ref);
     const start = ((ref & chunkUnitMask) << 1) >>> fineness(ref);
     const end = start + (size >>> 3);
-    for (let from = start; from < end; ) {
+    for (let from = start; from < end;) {
       if (copyOf[from >>> (pageShift - 3)] <= this.#firstCopy) {
         from = (from | (pageLongs - 1)) + 1;
         continue;

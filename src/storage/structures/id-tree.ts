@@ -54,7 +54,7 @@ function search(view: View, node: number, stride: number, from: number, id: Id, 
   // A queue adds at its end and removes at its front, so try these before the binary search.
   if (low >= high || compareAt(words, first + low * stride, id) >= least) return low;
   if (compareAt(words, first + (high - 1) * stride, id) < least) return high;
-  for (low++, high--; low < high; ) {
+  for (low++, high--; low < high;) {
     const middle = (low + high) >>> 1;
     if (compareAt(words, first + middle * stride, id) < least) low = middle + 1;
     else high = middle;

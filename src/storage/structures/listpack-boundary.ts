@@ -45,7 +45,7 @@ export function withBackLengths(
   const isLong = form === 'long';
   /** The positions of the back-lengths that have the other form. */
   const places: number[] = [];
-  for (let at = headerBytes; length - at > boundaryBytesMin; ) {
+  for (let at = headerBytes; length - at > boundaryBytesMin;) {
     const encoded = encodedBytes(listpack, at);
     if (encoded === 0) return undefined;
     const isBoundary = isBoundaryEntry(listpack, at);

@@ -99,7 +99,7 @@ export class OrderedTrees {
    * appending entries singly (bench/micro/ordered-tree.ts).
    */
   appendRun(root: number, scores: Float64Array, records: Int32Array, entries: number): void {
-    for (let at = 0; at < entries; ) {
+    for (let at = 0; at < entries;) {
       this.append(root, scores[at], records[at]);
       at++;
       at += this.#fillLast(root, scores, records, at, entries);

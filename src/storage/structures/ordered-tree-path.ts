@@ -59,7 +59,7 @@ export class TreePath {
     let left = rank;
     for (let level = 0; level < levels; level++) {
       let child = 0;
-      for (let below = countIn(arena, node, 0); left >= below; ) {
+      for (let below = countIn(arena, node, 0); left >= below;) {
         left -= below;
         below = countIn(arena, node, ++child);
       }

@@ -37,7 +37,7 @@ export type RecordMover = (record: number, hash: number) => number;
 /** Omit `moveRecord` for a table that only indexes records owned by another structure. */
 export function* relocateTable(mover: Relocator, table: Locator, moveRecord?: RecordMover): Walk {
   const { arena } = mover;
-  for (let prefix = 0, slot = 0; prefix < 1 << depthMax; ) {
+  for (let prefix = 0, slot = 0; prefix < 1 << depthMax;) {
     const root = table();
     if (root === 0) return;
     const segment = moveSegment(mover, root, prefix);
@@ -95,7 +95,7 @@ export function* relocateOrderedTree(mover: Relocator, tree: Locator): Walk {
   const { count, countIn, entriesOf, nodeHeadWords, nodeWords, rootWords } = orderedTree;
   // Bound the walk, because the tree may grow faster than the walk advances.
   let rankEnd = Number.POSITIVE_INFINITY;
-  for (let rank = 0; rank < rankEnd; ) {
+  for (let rank = 0; rank < rankEnd;) {
     const root = tree();
     if (root === 0) return;
     rankEnd = Math.min(rankEnd, count(arena, root));

@@ -24,7 +24,7 @@ export function tableStatistics(view: View, root: number): TableStatistics {
   let segments = 0;
   let longest = 0;
   const size = directorySize(view, root);
-  for (let entry = 0; entry < size; ) {
+  for (let entry = 0; entry < size;) {
     const segment = segmentAt(view, root, entry);
     entry += entriesOfSegment(view, root, segment);
     segments++;

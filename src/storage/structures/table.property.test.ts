@@ -56,7 +56,7 @@ class Twin {
     for (const [key, record] of this.records) assert.equal(this.find(key), record);
     const found: number[] = [];
     const size = this.tables.directorySize(this.root);
-    for (let entry = 0; entry < size; ) {
+    for (let entry = 0; entry < size;) {
       entry = this.tables.recordsOfSegment(this.root, entry, found);
     }
     assert.deepEqual(found.map((r) => this.keyOf(r)).sort(), [...this.records.keys()].sort());
@@ -178,7 +178,7 @@ test('a sweep that removes what it visits leaves little, and later ones nothing'
   const twin = new Twin(spread);
   for (let k = 0; k < 20_000; k++) twin.add(String(k));
   const lefts: number[] = [];
-  for (let cursor = 0; twin.records.size > 0; ) {
+  for (let cursor = 0; twin.records.size > 0;) {
     const found: number[] = [];
     cursor = twin.tables.sweep(twin.root, cursor, found);
     for (const record of found) twin.remove(twin.keyOf(record));
@@ -209,7 +209,7 @@ test('a table is freed segment by segment, to the last block', () => {
     const { arena, root, tables } = twin;
     for (let i = 0; i < size; i++) twin.add(String(i));
     const met: number[] = [];
-    for (let entry = 0; entry >= 0; ) entry = tables.takeSegment(root, entry, met);
+    for (let entry = 0; entry >= 0;) entry = tables.takeSegment(root, entry, met);
     assert.deepEqual(
       met.map((record) => Number(twin.keyOf(record))).sort((a, b) => a - b),
       [...Array(size).keys()],

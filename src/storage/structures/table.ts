@@ -178,7 +178,7 @@ export class Tables {
     const arena = this.#arena;
     const other = this.createFor(records);
     const size = directorySize(arena, root);
-    for (let entry = 0; entry < size; ) {
+    for (let entry = 0; entry < size;) {
       const segment = segmentAt(arena, root, entry);
       const words = arena.words(segment);
       const first = (arena.base(segment) >>> 2) + segmentHeadWords;
@@ -399,7 +399,7 @@ export class Tables {
   free(root: number): void {
     const arena = this.#arena;
     const size = directorySize(arena, root);
-    for (let entry = 0; entry < size; ) {
+    for (let entry = 0; entry < size;) {
       const segment = segmentAt(arena, root, entry);
       entry += entriesOfSegment(arena, root, segment);
       arena.free(segment);
@@ -430,7 +430,7 @@ export class Tables {
     const depth = arena.i32(root, rDepth);
     const directory = arena.i32(root, rDirectory);
     let bytes = arena.sizeOf(root) + (depth === 0 ? 0 : arena.sizeOf(directory));
-    for (let entry = 0; entry < 2 ** depth; ) {
+    for (let entry = 0; entry < 2 ** depth;) {
       const segment = depth === 0 ? directory : this.#entry(root, entry);
       entry += entriesOfSegment(arena, root, segment);
       bytes += arena.sizeOf(segment);
@@ -507,7 +507,7 @@ export class Tables {
     const base = (arena.base(segment) >>> 2) + segmentHeadWords;
     const slots = arena.i32(segment, sSlots);
     let gap = slot;
-    for (let next = slot; ; ) {
+    for (let next = slot; ;) {
       if (++next === slots) next = 0;
       const record = words[base + (next << 1) + 1];
       if (record === 0) break;

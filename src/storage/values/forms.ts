@@ -93,7 +93,7 @@ export class Forms {
     const arena = this.#arena;
     const name = this.#name;
     let signature = 0;
-    for (let at = firstAt(arena, pairs); at !== 0; ) {
+    for (let at = firstAt(arena, pairs); at !== 0;) {
       const valueAt = readOne(arena, pairs, at, name);
       signature = signed(signature, name.bytes, name.start, name.end);
       at = nextAt(arena, pairs, valueAt);
@@ -102,7 +102,7 @@ export class Forms {
     const form = this.#forms[place];
     if (form !== 0) return this.#hasNamesOf(form, pairs) ? form : 0;
     if (!this.#isWanted(place)) return 0;
-    for (let at = firstAt(arena, pairs); at !== 0; ) {
+    for (let at = firstAt(arena, pairs); at !== 0;) {
       const valueAt = readOne(arena, pairs, at, name);
       this.#names.addString(name.bytes, name.start, name.end);
       at = nextAt(arena, pairs, valueAt);
@@ -166,7 +166,7 @@ export class Forms {
     const empty = this.#listpacks.create(emptyBytes + this.#names.length);
     const listpack = this.#listpacks.appendEncoded(empty, this.#names, 0);
     const name = this.#name;
-    for (let at = firstAt(arena, listpack); at !== 0; ) {
+    for (let at = firstAt(arena, listpack); at !== 0;) {
       at = readOne(arena, listpack, at, name);
       if (find(arena, listpack, at, name.bytes, name.start, name.end, 0) === 0) continue;
       arena.free(listpack);

@@ -202,7 +202,7 @@ function sigma(share: number): number {
   let power = share;
   let weight = 1;
   let sum = share;
-  for (let last = Number.NaN; last !== sum; ) {
+  for (let last = Number.NaN; last !== sum;) {
     power *= power;
     last = sum;
     sum += power * weight;
@@ -216,7 +216,7 @@ function tau(share: number): number {
   let root = share;
   let weight = 1;
   let sum = 1 - share;
-  for (let last = Number.NaN; last !== sum; ) {
+  for (let last = Number.NaN; last !== sum;) {
     root = Math.sqrt(root);
     last = sum;
     weight *= 0.5;

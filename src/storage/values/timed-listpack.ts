@@ -38,7 +38,7 @@ export function countSmall(view: View, ref: number): number {
 export function nextSmall(view: View, ref: number): number {
   const listpack = fieldsOf(view, ref);
   let next = Number.POSITIVE_INFINITY;
-  for (let at = firstAt(view, listpack); at !== 0; ) {
+  for (let at = firstAt(view, listpack); at !== 0;) {
     const timeAt = nextAt(view, listpack, nextAt(view, listpack, at));
     const atMs = integerAt(view, listpack, timeAt);
     if (atMs !== never && atMs < next) next = atMs;
@@ -66,7 +66,7 @@ export class TimedListpacks {
     const pairs = rootOf(arena, ref);
     const room = byteLength(arena, pairs) + (entryCount(arena, pairs) >>> 1) * neverBytes;
     let listpack = this.#listpacks.create(room);
-    for (let at = firstAt(arena, pairs); at !== 0; ) {
+    for (let at = firstAt(arena, pairs); at !== 0;) {
       at = this.#readPair(pairs, at);
       listpack = this.#appendPair(listpack);
       listpack = this.#listpacks.appendInteger(listpack, never);
@@ -81,7 +81,7 @@ export class TimedListpacks {
     const arena = this.#arena;
     const fields = fieldsOf(arena, ref);
     let pairs = this.#listpacks.create(byteLength(arena, fields));
-    for (let at = firstAt(arena, fields); at !== 0; ) {
+    for (let at = firstAt(arena, fields); at !== 0;) {
       at = nextAt(arena, fields, this.#readPair(fields, at));
       pairs = this.#appendPair(pairs);
     }
@@ -165,7 +165,7 @@ export class TimedListpacks {
     const arena = this.#arena;
     const listpack = fieldsOf(arena, ref);
     let count = 0;
-    for (let at = firstAt(arena, listpack); at !== 0; ) {
+    for (let at = firstAt(arena, listpack); at !== 0;) {
       const timeAt = this.#timeAt(listpack, at);
       const atMs = integerAt(arena, listpack, timeAt);
       if (atMs !== never && atMs < beforeMs) count++;
@@ -183,7 +183,7 @@ export class TimedListpacks {
     const listpack = fieldsOf(arena, ref);
     const name = this.#first;
     const found: { readonly atMs: number; readonly name: Uint8Array }[] = [];
-    for (let at = firstAt(arena, listpack); at !== 0; ) {
+    for (let at = firstAt(arena, listpack); at !== 0;) {
       const timeAt = this.#timeAt(listpack, at);
       const atMs = integerAt(arena, listpack, timeAt);
       if (atMs !== never && atMs < beforeMs) {

@@ -123,7 +123,7 @@ export class LiveTarget implements TargetLimits {
 
   /** Yields each key's DUMP payload and expiry time, or undefined if the key does not exist. */
   async *readEach(keys: readonly string[]): AsyncGenerator<LiveKey | undefined, undefined> {
-    for (let at = 0; at < keys.length; ) {
+    for (let at = 0; at < keys.length;) {
       const some = keys.slice(at, at + this.#readsAtOnce);
       const found = await Promise.all(some.map((key) => this.#read(key)));
       const largestBytes = Math.max(1, ...found.map((one) => one?.payload.length ?? 0));

@@ -33,7 +33,7 @@ test('replies of every kind are counted, however they are split', () => {
       text += replies[random.below(replies.length)];
     }
     const bytes = latin1Bytes(text);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = Math.min(bytes.length, at + 1 + random.below(10));
       const piece = bytes.subarray(at, end);
       counter.feed(piece, piece.length);

@@ -51,7 +51,7 @@ class Restoration {
 
   /** Copies `count` bytes unchanged. Returns false if the file ends first. */
   copy(count: number): boolean {
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const wanted = Math.min(left, pieceBytes);
       const piece = this.#input.take(wanted, wanted);
       if (piece.count < wanted) return false;
@@ -102,6 +102,6 @@ class Restoration {
   #flush(): void {
     const bytes = Buffer.from(this.#waiting, 'latin1');
     this.#waiting = '';
-    for (let at = 0; at < bytes.length; ) at += writeSync(this.#output, bytes, at);
+    for (let at = 0; at < bytes.length;) at += writeSync(this.#output, bytes, at);
   }
 }

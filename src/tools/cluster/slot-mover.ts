@@ -134,7 +134,7 @@ export class SlotMover {
   /** Returns the number of keys moved, or undefined after printing an error. */
   async moveKeys(slot: number, source: Member, target: Member): Promise<number | undefined> {
     const pace = this.#paceOf(source);
-    for (let moved = 0; ; ) {
+    for (let moved = 0; ;) {
       const reply = await source.link.ask('CLUSTER', 'GETKEYSINSLOT', slot, pace.keys);
       if (!succeeded(source, errorOf(reply))) return undefined;
       const keys = textsOf(reply);

@@ -208,7 +208,7 @@ export class Comparison {
         if (this.#sampler.isLinked && !isProof(sample)) busy.push(keys[i]);
       }
     };
-    for (const all = [...this.#suspects.keys()]; all.length > 0; )
+    for (const all = [...this.#suspects.keys()]; all.length > 0;)
       await take(all.splice(0, keysAtOnce));
     // A shorter read is more likely to fall between two writes.
     const endMs = performance.now() + retryMsMax;

@@ -113,7 +113,7 @@ function* scan(key: string, digest: Digest, isHash: boolean): Steps {
     : ['SSCAN', 'SCARD', 'SPEXPIRETIME', 'MEMBERS'];
   const size = new PageSize();
   let left: number | undefined;
-  for (let cursor = '0'; ; ) {
+  for (let cursor = '0'; ;) {
     const [next, page] = listOf(yield* ask(scanCommand, key, cursor, 'COUNT', size.count));
     const elements = isHash ? pairsOf(page) : listOf(page).map((member) => [member]);
     const names = elements.map(([name]) => bytesOf(name));

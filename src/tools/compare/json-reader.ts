@@ -39,7 +39,7 @@ function* addLarge(hash: Hash, key: string, at: string, depth: number): Steps {
   }
   const { brackets, length, select } = container;
   hash.update(brackets[0]);
-  for (let done = 0; done < length; ) {
+  for (let done = 0; done < length;) {
     const end = Math.min(length, done + sizesAtOnce);
     const replies = yield select(done, end).map(({ path }) => ['JSON.DEBUG', 'MEMORY', key, path]);
     const sizes = replies.flatMap((reply) => listOf(checked(reply)).map(numberOf));

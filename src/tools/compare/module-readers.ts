@@ -116,7 +116,7 @@ function indexAfter(pair: Reply | undefined): string {
 
 function filterReader(command: string): Reader {
   return function* (key, digest) {
-    for (let cursor = '0'; ; ) {
+    for (let cursor = '0'; ;) {
       const [next, chunk] = listOf(yield* ask(command, key, cursor));
       cursor = bytesOf(next);
       if (cursor === '0') return;

@@ -17,13 +17,7 @@ export interface Reading {
 }
 
 export type Mismatch =
-  | 'only-first'
-  | 'only-second'
-  | 'type'
-  | 'value'
-  | 'ttl'
-  | 'unreadable'
-  | 'opaque';
+  'only-first' | 'only-second' | 'type' | 'value' | 'ttl' | 'unreadable' | 'opaque';
 
 export const absent: Reading = { type: 'none', expiresMs: -2, digest: '' };
 

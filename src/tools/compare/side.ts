@@ -176,7 +176,7 @@ export class Side {
   async #step(address: string, jobs: readonly Job<unknown>[]): Promise<void> {
     const commandsOf = ({ state }: Job<unknown>) => (state.done ? [] : state.value);
     const lengthMax = Math.ceil((this.#options.commandsPerSecond * burstMs) / 1000);
-    for (let at = 0, length = pipelineKeysFirst; at < jobs.length; ) {
+    for (let at = 0, length = pipelineKeysFirst; at < jobs.length;) {
       const some = jobs.slice(at, at + Math.min(length, lengthMax));
       const commands = some.flatMap(commandsOf);
       const replies = await this.#sendKnown(address, commands);

@@ -66,7 +66,7 @@ export interface Range {
 export function* addRange(digest: Digest, { length, page }: Range): Steps {
   const size = new PageSize();
   let last: Reply | undefined;
-  for (let done = 0; done < length; ) {
+  for (let done = 0; done < length;) {
     const elements = yield* page(Math.min(size.count, length - done), last, done);
     if (elements.length === 0) return;
     for (const element of elements) digest.add(element);

@@ -33,7 +33,7 @@ export function recentEntry(syncedSum: string, text: string): string {
 export function latestText(synced: string, recent: string): string {
   const syncedSum = sumOf(synced);
   let latest = synced;
-  for (let at = 0; at < recent.length; ) {
+  for (let at = 0; at < recent.length;) {
     const end = recent.indexOf('\n', at);
     const head = /^follows ([0-9a-f]{16}) ([0-9a-f]{16}) (\d+)$/.exec(recent.slice(at, end));
     if (head === null) break;

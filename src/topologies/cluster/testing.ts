@@ -181,7 +181,7 @@ export class Lab {
 
   /** Advances the clock by `ms`. */
   run(ms: number): void {
-    for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       this.nowMs += tickMs;
       for (const node of this.nodes.values()) {
         if (!node.isAlive || node === this.#paused) continue;

@@ -173,7 +173,7 @@ export class Applier {
     const { replication } = this.#raft.host;
     const invalid = 'the replication stream is invalid';
     let at = 0;
-    for (let i = 0; i < settings.length || at < stream.length; ) {
+    for (let i = 0; i < settings.length || at < stream.length;) {
       const first = i;
       const offset = settings[first]?.[2] ?? endOffset;
       const end = stream.length - (endOffset - offset);

@@ -75,7 +75,7 @@ export class ReadReports {
     const { arena, databases, nowMs, settings } = keyspace;
     if (isLoading || keyspace.isKept || keyspace.onRead === undefined) return;
     unlessMalformed(() => {
-      for (const reader = new FieldReader(keys); !reader.isDone; ) {
+      for (const reader = new FieldReader(keys); !reader.isDone;) {
         const db = databases[reader.count()];
         const counter = reader.byte();
         const start = reader.skip(reader.count());

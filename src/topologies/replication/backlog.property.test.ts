@@ -7,7 +7,7 @@ import { Backlog } from './backlog.ts';
 /** Returns all bytes of the backlog from offset `from` onward. */
 function rest(backlog: Backlog, from: number): number[] {
   const bytes: number[] = [];
-  for (let at = from; at < backlog.end; ) {
+  for (let at = from; at < backlog.end;) {
     const block = backlog.blockAt(at);
     for (let i = at - block.start; i < block.length; i++) bytes.push(block.bytes[i]);
     at = block.start + block.length;

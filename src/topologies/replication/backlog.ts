@@ -76,7 +76,7 @@ export class Backlog {
   }
 
   append(source: Uint8Array, from: number, to: number): void {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const block = this.#open();
       const count = Math.min(to - at, block.bytes.length - block.length);
       copyBytes(source, at, at + count, block.bytes, block.length);
@@ -174,7 +174,7 @@ export function bytesFrom(backlog: Backlog, from: number): Uint8Array {
 
 /** Fills `bytes` with the backlog's bytes from offset `from` on, and returns it. */
 export function copyFrom(backlog: Backlog, from: number, bytes: Uint8Array): Uint8Array {
-  for (let offset = from; offset < from + bytes.length; ) {
+  for (let offset = from; offset < from + bytes.length;) {
     const block = backlog.blockAt(offset);
     const end = Math.min(block.start + block.length, from + bytes.length);
     bytes.set(block.bytes.subarray(offset - block.start, end - block.start), offset - from);

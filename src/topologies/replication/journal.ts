@@ -11,11 +11,7 @@ import type { Continuation, History } from './history.ts';
  * partial resync, for a reason that we cannot see.
  */
 export type ResyncReason =
-  | Continuation
-  | 'oldProtocol'
-  | 'refused'
-  | 'unsupportedWrite'
-  | SyncFailure;
+  Continuation | 'oldProtocol' | 'refused' | 'unsupportedWrite' | SyncFailure;
 
 /** Why a full sync did not finish. */
 export type SyncFailure = 'outputLimit' | 'spillLimit' | 'spillFailed' | 'timeout' | 'interrupted';

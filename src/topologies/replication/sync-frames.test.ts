@@ -22,7 +22,7 @@ function read(text: string, readBytes: number) {
     },
   });
   const bytes = latin1Bytes(text);
-  for (let at = 0; at < bytes.length; )
+  for (let at = 0; at < bytes.length;)
     at = reader.take(bytes, at, Math.min(bytes.length, at + readBytes));
   return result;
 }

@@ -34,11 +34,7 @@ const countMax = 2 ** 31 - 1;
 const notPositive = 'negative or zero time parameter.';
 
 type CountField =
-  | 'downAfterMs'
-  | 'failoverTimeoutMs'
-  | 'parallelSyncs'
-  | 'quorum'
-  | 'rebootDownAfterMs';
+  'downAfterMs' | 'failoverTimeoutMs' | 'parallelSyncs' | 'quorum' | 'rebootDownAfterMs';
 
 /** Defines a numeric setting. `usual` is the default, which is not written to the file. */
 function count(

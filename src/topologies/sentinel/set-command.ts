@@ -21,7 +21,7 @@ export function setPrimary(ctx: Context, machine: SentinelMachine): void {
   const { state } = machine.sentinel;
   // Each option causes an event, which is kept until the command ends.
   requireFreeHeap(ctx.engine.heapUse, args.count / 2);
-  for (let i = 3; i < args.count; ) {
+  for (let i = 3; i < args.count;) {
     const name = args.text(i);
     const setting = settingOf(name);
     const error =

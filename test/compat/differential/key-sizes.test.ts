@@ -31,7 +31,7 @@ const measures = new Map<ValueType, (keyspace: Keyspace, ref: number) => number>
 /** Checks the histograms of a database, and returns its number of keys. */
 function check(keyspace: Keyspace, db: Database, request: string): number {
   const refs: number[] = [];
-  for (let at = 0; at >= 0; ) at = db.traversal.collect(at, refs);
+  for (let at = 0; at >= 0;) at = db.traversal.collect(at, refs);
   for (const [type, measure] of measures) {
     const counts = db.sizes.histogram(type).slice();
     for (const ref of refs) {

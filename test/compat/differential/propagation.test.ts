@@ -101,7 +101,7 @@ async function hashContent(peer: Peer, key: string): Promise<string | undefined>
 
 function bulksIn(array: string): string[] {
   const bulks: string[] = [];
-  for (let at = array.indexOf('\n') + 1; at < array.length; ) {
+  for (let at = array.indexOf('\n') + 1; at < array.length;) {
     const start = array.indexOf('\n', at) + 1;
     const end = start + Number(array.slice(at + 1, start));
     bulks.push(array.slice(start, end));

@@ -36,7 +36,7 @@ export async function shrink(
   const near = singles.filter((step) => isNear(step, found.words));
   if (deadline > 0 && (await differs(near))) singles = near;
   for (let size = Math.ceil(singles.length / 2); size >= 1; size = Math.floor(size / 2)) {
-    for (let at = 0; at < singles.length && Date.now() < deadline; ) {
+    for (let at = 0; at < singles.length && Date.now() < deadline;) {
       const without = [...singles.slice(0, at), ...singles.slice(at + size)];
       if (await differs(without)) singles = without;
       else at += size;

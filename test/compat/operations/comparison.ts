@@ -322,7 +322,7 @@ export class Comparison {
 
   /** If a replica is right to refuse a sync, the operator accepts the loss, as Redis does. */
   *#settle({ deployment, flushes }: HostOperator): Task {
-    for (const sinceMs = deployment.site.nowMs; ; ) {
+    for (const sinceMs = deployment.site.nowMs; ;) {
       const replica = yield* settle(deployment);
       if (replica?.upstream === undefined) return;
       const [kept, offered] = [

@@ -84,7 +84,7 @@ export class HostOperator extends Operator {
     this.lastData.set(server, yield* deployment.dataOf(server));
     this.unsaved.add(server);
     yield* this.#askOnce(server.machine, ['SHUTDOWN', 'NOSAVE']);
-    for (const sinceMs = this.#site.nowMs; this.#site.isRunning(server.machine); ) {
+    for (const sinceMs = this.#site.nowMs; this.#site.isRunning(server.machine);) {
       yield* deployment.retry(sinceMs, `${server.name} does not exit`);
     }
     yield* deployment.stop(server, 'SIGKILL');
@@ -192,7 +192,7 @@ export class HostOperator extends Operator {
   }
 
   *#askStranger(machine: number, ...command: Command): Task<Answer> {
-    for (const sinceMs = this.#site.nowMs; ; ) {
+    for (const sinceMs = this.#site.nowMs; ;) {
       const answer = yield* this.#askOnce(machine, command);
       if (answer !== undefined) return answer;
       yield* this.deployment.retry(sinceMs, `machine ${machine} does not answer`);

@@ -45,7 +45,7 @@ export class Traffic {
 
   async #run(signal: AbortSignal): Promise<void> {
     const { site } = this.#deployment;
-    for (let acceptedMs = site.nowMs; !signal.aborted; ) {
+    for (let acceptedMs = site.nowMs; !signal.aborted;) {
       const isAccepted = await this.#write().catch(() => undefined);
       this.#wire?.close();
       if (isAccepted !== undefined)

@@ -58,7 +58,7 @@ testModes('timers run between awaited commands, and during a large DEL', async (
   let commands = 0;
   for (; !hasFired; commands++) {
     await db.call('INCR', 'n');
-    for (const endMs = performance.now() + 1; performance.now() < endMs; );
+    for (const endMs = performance.now() + 1; performance.now() < endMs;);
   }
   assert(commands < 20, `${commands} commands`);
   await db.call('EVAL', "for i = 1, 3e5 do redis.call('HSET', 'large', i, i) end", 0);

@@ -189,7 +189,7 @@ testApart(name, { limitMs: 240_000 + 240_000 * rounds }, async (site) => {
   await trial.grow(3);
   let leader = await settled(trial.members);
   for (let round = 0; round < rounds; round++) {
-    for (const left = Object.keys(faults); left.length > 0; ) {
+    for (const left = Object.keys(faults); left.length > 0;) {
       const [fault] = left.splice(random.below(left.length), 1);
       const others = trial.members.filter((member) => member !== leader);
       console.log(fault);

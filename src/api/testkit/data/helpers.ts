@@ -8,8 +8,7 @@ export type Text = string | number | bigint | Uint8Array;
 
 /** Keys and their values. Use a Map for binary keys. */
 export type Data =
-  | { readonly [key: string]: Value | Expiring }
-  | ReadonlyMap<Text, Value | Expiring>;
+  { readonly [key: string]: Value | Expiring } | ReadonlyMap<Text, Value | Expiring>;
 
 /**
  * An array is stored as a list, a Set as a set, an object or Map as a hash, and `Text` as a string.

@@ -42,7 +42,7 @@ export function serverOf(source: string, options: LoadOptions): Endpoint | undef
 export function* fileBytes(path: string | URL, start: number): Iterable<Uint8Array> {
   const file = openSync(path, 'r');
   try {
-    for (let at = start; ; ) {
+    for (let at = start; ;) {
       const piece = Buffer.allocUnsafe(filePieceBytes);
       const length = readSync(file, piece, 0, piece.length, at);
       if (length === 0) return;

@@ -70,15 +70,7 @@ export type LabServerOptions = StartServerOptions & { readonly thread?: false };
 
 /** The kinds of random faults; docs/testing/exploring.md describes each. */
 export type FaultKind =
-  | 'kill'
-  | 'pause'
-  | 'cut'
-  | 'split'
-  | 'drop'
-  | 'clock'
-  | 'lost-reply'
-  | 'lag'
-  | 'failover';
+  'kill' | 'pause' | 'cut' | 'split' | 'drop' | 'clock' | 'lost-reply' | 'lag' | 'failover';
 
 export type LabTest = (lab: Lab) => Promise<unknown>;
 

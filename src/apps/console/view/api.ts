@@ -187,7 +187,7 @@ export async function runPage(
   wanted: number,
   target: CommandTarget,
 ): Promise<{ reply: Reply; count: number }> {
-  for (let count = wanted, stringBytes = pageBytes; stringBytes >= stringBytesMin; ) {
+  for (let count = wanted, stringBytes = pageBytes; stringBytes >= stringBytesMin;) {
     const reply = await runOne(commandFor(count), { ...target, stringBytes });
     if (!isTruncated(reply)) return { reply, count };
     if (count === 1) stringBytes /= 8;

@@ -103,7 +103,7 @@ function busKinds(bytes: Uint8Array): SignalKind[] {
 function raftKinds(bytes: Uint8Array): SignalKind[] {
   const kinds: SignalKind[] = [];
   try {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + lengthBytes + new FieldReader(bytes, at).count();
       if (end > bytes.length) break;
       const message = readMessage(new FieldReader(bytes, at + lengthBytes, end));

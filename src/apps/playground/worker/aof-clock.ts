@@ -16,7 +16,7 @@ export function aofClockMs({ arena, databases }: Keyspace, modifiedMs: number): 
   for (const database of databases) {
     const hash = database.nextTimedHash(firstMs);
     if (hash !== 0) firstMs = indexedAt(arena, hash);
-    for (let hasMore = database.expiringSize > 0; hasMore; ) {
+    for (let hasMore = database.expiringSize > 0; hasMore;) {
       const found: number[] = [];
       hasMore = database.nextExpiring(found);
       for (const ref of found) firstMs = Math.min(firstMs, expiryOf(arena, ref));

@@ -20,7 +20,7 @@ function mixed(length: number, seed: number): Uint8Array {
     limits[random.below(limits.length)] + random.below(3) - 1;
   const noiseShare = random.below(5) / 4;
   const bytes = new Uint8Array(length);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const back = near(2, 16, 256, 8192);
     const isNoise = back > at || random.chance(noiseShare);
     const end = Math.min(length, at + near(2, 4, 9, 20, 32, 264, 600));

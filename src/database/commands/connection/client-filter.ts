@@ -134,7 +134,7 @@ export function filteredClients(ctx: Context, skipsSelf: boolean): Session[] {
   const wantedIds = new Set<number>();
   const excludedIds = new Set<number>();
   let isSelfLeftOut = skipsSelf;
-  for (let i = 2; i < args.count; ) {
+  for (let i = 2; i < args.count;) {
     if (i + 1 === args.count) fail(replyErrors.syntax);
     const word = args.word(i++);
     const isNegated = word.startsWith('not-');

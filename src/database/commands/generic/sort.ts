@@ -85,7 +85,7 @@ function parse(ctx: Context, mayStore: boolean): SortOptions {
     storeAt: 0,
     gets: [],
   };
-  for (let i = 2; i < args.count; ) i += parseOption(ctx, i, options, mayStore);
+  for (let i = 2; i < args.count;) i += parseOption(ctx, i, options, mayStore);
   return options;
 }
 

@@ -62,7 +62,7 @@ function recordsIn({ keyspace }: Context, db: Database, slots: ReadonlySet<numbe
       db.traversal.collectSlot(slot, Number.POSITIVE_INFINITY, found, 'stored');
     return found;
   }
-  for (let position = 0; position >= 0; ) position = db.traversal.collect(position, found);
+  for (let position = 0; position >= 0;) position = db.traversal.collect(position, found);
   return found.filter((ref) => {
     const key = keyspace.keyOf(ref);
     return slots.has(keySlot(key, 0, key.length));

@@ -164,7 +164,7 @@ function readPolygon({ args }: Context, index: number, query: Query): number {
 /** Parses the options starting at argument `first`, and runs the search. */
 function run(ctx: Context, form: Form, ref: number, query: Query, first: number): void {
   const { args, reply } = ctx;
-  for (let i = first; i < args.count; ) {
+  for (let i = first; i < args.count;) {
     const read = readOption(ctx, form, ref, query, i);
     if (read === 0) fail(replyErrors.syntax);
     i += read;
@@ -277,7 +277,7 @@ function find({ keyspace }: Context, ref: number, shape: Shape, limit: number): 
     zsets.rangeByScore(ref, range);
     const { end, first } = zsets;
     let rank = first;
-    for (let isThere = first < end && cursor.seekScore(ref, first); isThere; ) {
+    for (let isThere = first < end && cursor.seekScore(ref, first); isThere;) {
       const score = cursor.score();
       if (reach.mayHold(score)) {
         readScore(score, place);

@@ -37,7 +37,7 @@ export function replyEach(
   const { keyspace, reply } = ctx;
   const { lists } = keyspace.values;
   lists.walk(ref, from, isForward);
-  for (let left = count; left > 0; )
+  for (let left = count; left > 0;)
     left -= writeSome(reply, keyspace.arena, lists, left, isForward);
 }
 

@@ -34,7 +34,7 @@ export function carryTimes(ctx: Context, result: number, sources: readonly numbe
   const timed = sources.filter((ref) => ref !== 0 && hasTimes(arena, ref));
   if (timed.length === 0 || !ctx.session.carriesMemberTimes) return carried;
   const cursor = new SetCursor(arena);
-  for (cursor.begin(result); cursor.next(); ) {
+  for (cursor.begin(result); cursor.next();) {
     const { bytes, end, start } = cursor.member;
     const member = bytes.slice(start, end);
     let earliestMs = Number.POSITIVE_INFINITY;
@@ -80,7 +80,7 @@ export function propagateTimes(ctx: Context, index: number, carried: CarriedTime
   RequestBuilder.of(asciiUpper(ctx.command.name)).addRange(ctx.args, 1).propagate(ctx);
   const key = ctx.args.slice(index);
   const order = sortedIndexes(members.length, (a, b) => timesMs[a] - timesMs[b]);
-  for (let at = 0; at < order.length; ) {
+  for (let at = 0; at < order.length;) {
     const atMs = timesMs[order[at]];
     const end = Math.min(order.length, at + membersPerCommand);
     const some: Uint8Array[] = [];

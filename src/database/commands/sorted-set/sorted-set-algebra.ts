@@ -87,8 +87,7 @@ function replyResult(ctx: Context, operation: Operation): void {
   beginMembers(reply, members, request.withScores);
   cursor.enter(ref, 0);
   const form = { isReverse: false, withScores: request.withScores };
-  for (let left = members; left > 0; )
-    left -= writeLarge(reply, keyspace.arena, cursor, left, form);
+  for (let left = members; left > 0;) left -= writeLarge(reply, keyspace.arena, cursor, left, form);
   keyspace.free(ref, keyspace.settings.lazyServerDel);
 }
 
@@ -126,7 +125,7 @@ function read(
     limit: 0,
   };
   const takesWeights = operation !== 'diff' && purpose !== 'card';
-  for (let i = at + keys + 1; i < args.count; ) {
+  for (let i = at + keys + 1; i < args.count;) {
     const left = args.count - i;
     if (takesWeights && left > keys && args.is(i, 'weights')) {
       for (const source of sources) source.weight = args.double(++i, notWeight);

@@ -183,7 +183,7 @@ function pop(
   members: number,
   shape: Shape,
 ): void {
-  for (let left = members; left > 0; ) {
+  for (let left = members; left > 0;) {
     const found = replyOutermost(ctx, ref, isMax, left, shape);
     takeOutermost(ctx, ref, isMax, found);
     left -= found;
@@ -236,7 +236,7 @@ function replySmall(
   const { cursor } = zsets;
   const { member } = cursor;
   cursor.seek(ref, isMax ? zsets.length(ref) - 1 : 0);
-  for (let left = members; left > 0; ) {
+  for (let left = members; left > 0;) {
     if (shape === 'nested') reply.array(2);
     reply.bulk(member.bytes, member.start, member.end);
     reply.double(cursor.score());

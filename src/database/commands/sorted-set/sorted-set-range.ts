@@ -91,13 +91,13 @@ function replyRange(
   }
   if (query.isReverse) {
     if (members > 0) cursor.seek(ref, zsets.end - 1);
-    for (let left = members; left > 0; ) {
+    for (let left = members; left > 0;) {
       replyMember(reply, cursor, withScores);
       if (--left > 0) cursor.previous();
     }
   } else {
     if (members > 0) cursor.seek(ref, zsets.first);
-    for (let left = members; left > 0; ) {
+    for (let left = members; left > 0;) {
       replyMember(reply, cursor, withScores);
       if (--left > 0) cursor.next();
     }

@@ -92,7 +92,7 @@ function readIds(
   let policy: ReferencePolicy | undefined;
   let from = 0;
   let count = 0;
-  for (let i = first; i < args.count; ) {
+  for (let i = first; i < args.count;) {
     const word = policyAt(args, i);
     if (word !== undefined && policy === undefined) {
       policy = word;
@@ -189,7 +189,7 @@ export function trimWith(
       ? each.compare(trim.id) < 0
       : values.streams.length(ref) - earlier > trim.length;
   let trimmed = 0;
-  for (let isMore = true; isMore; ) {
+  for (let isMore = true; isMore;) {
     const entries = entriesOfNode(ctx, root, from);
     if (entries.length === 0 || (trim.limit > 0 && trimmed + entries.length > trim.limit)) break;
     const removed = new IdList();

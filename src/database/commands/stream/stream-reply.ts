@@ -80,7 +80,7 @@ export class EntriesReply {
   step(reply: ReplyWriter, most: number): boolean {
     const cursor = this.#cursor;
     const lengthMax = reply.length + stepBytes;
-    for (let left = most; hasRoom(reply, this.#limit, this.replied) && !reply.isOverflown; ) {
+    for (let left = most; hasRoom(reply, this.#limit, this.replied) && !reply.isOverflown;) {
       if (left <= 0 || reply.length >= lengthMax) return false;
       if (!cursor.next()) break;
       left -= cursor.pairs;

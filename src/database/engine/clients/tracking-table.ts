@@ -84,7 +84,7 @@ export class TrackingTable {
     const start = keys.startOf(key);
     const end = keys.endOf(key);
     notify(idOf(keys, key), keys.names, start, end);
-    for (let reader = keys.get(key, nextReaderField); reader !== 0; ) {
+    for (let reader = keys.get(key, nextReaderField); reader !== 0;) {
       const next = readers.get(reader, nextReaderField);
       notify(idOf(readers, reader), keys.names, start, end);
       readers.remove(reader);

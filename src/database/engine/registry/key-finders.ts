@@ -41,7 +41,7 @@ function bitfieldKeys(request: Request, into: KeyPositions): void {
 }
 
 function bitfieldOnlyReads(request: Request): boolean {
-  for (let i = 2; i < request.count; ) {
+  for (let i = 2; i < request.count;) {
     const left = request.count - i - 1;
     if (argumentIs(request, i, 'get') && left >= 2) i += 3;
     else if (argumentIs(request, i, 'overflow') && left >= 1) i += 2;

@@ -38,7 +38,7 @@ export class SortedJobs<Order extends string, Job extends Readonly<Record<Order,
 
   #countAbove(value: number): number {
     let at = 0;
-    for (let end = this.#jobs.length; at < end; ) {
+    for (let end = this.#jobs.length; at < end;) {
       const middle = (at + end) >>> 1;
       if (this.#jobs[middle][this.#key] > value) at = middle + 1;
       else end = middle;

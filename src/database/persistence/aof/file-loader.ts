@@ -382,7 +382,7 @@ export class FileLoader {
   /** Returns true if the unread part of the file contains only zeros. */
   #restIsZero(): boolean {
     const piece = new Uint8Array(pieceBytes);
-    for (let at = this.#position; at < this.#fileBytes; ) {
+    for (let at = this.#position; at < this.#fileBytes;) {
       const count = this.#file?.readAtNow(at, piece, 0, piece.length) ?? 0;
       if (count instanceof Failure || count === 0) return false;
       for (let i = 0; i < count; i++) if (piece[i] !== 0) return false;

@@ -148,7 +148,7 @@ function lineOf({ name, role, sequence }: LogFile): string {
 export function parseManifest(text: string): Manifest | ManifestError {
   const reader = new ManifestReader();
   if (text === '') return { error: 'Found an empty AOF manifest', lineNumber: 0, line: undefined };
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const feed = text.indexOf('\n', at);
     const end = Math.min(feed < 0 ? text.length : feed + 1, at + lineBytesMax);
     const error = reader.read(text.slice(at, end));

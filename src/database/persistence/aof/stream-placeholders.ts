@@ -78,7 +78,7 @@ export class Placeholders {
     } else if (to > from) {
       const middle = (from + to) >> 1;
       const [left, right] = [this.#merged(groups, from, middle), this.#merged(groups, middle, to)];
-      for (let a = left.next().value, b = right.next().value; a || b; ) {
+      for (let a = left.next().value, b = right.next().value; a || b;) {
         const order = a && b ? a.compare(b) : a ? -1 : 1;
         yield (order <= 0 ? a : b) as Id;
         if (order <= 0) a = left.next().value;

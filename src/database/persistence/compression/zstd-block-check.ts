@@ -154,7 +154,7 @@ export class ZstdBlockCheck {
     const accuracy = 5 + this.#next(4);
     if (accuracy > accuracyMax) return undefined;
     const probabilities: number[] = [];
-    for (let left = 1 << accuracy; left > 0; ) {
+    for (let left = 1 << accuracy; left > 0;) {
       const bits = highestBit(left + 1);
       // The values below this number are written with one bit less.
       const shortValues = (2 << bits) - 2 - left;
@@ -162,7 +162,7 @@ export class ZstdBlockCheck {
       if (value >= shortValues && this.#next(1) === 1) value += (1 << bits) - shortValues;
       probabilities.push(value - 1);
       left -= Math.abs(value - 1);
-      for (let zeros = value === 1 ? 3 : 0; zeros === 3 && probabilities.length <= symbolsMax; ) {
+      for (let zeros = value === 1 ? 3 : 0; zeros === 3 && probabilities.length <= symbolsMax;) {
         zeros = this.#next(2);
         probabilities.push(...repeat(zeros, 0));
       }

@@ -61,7 +61,7 @@ export class FileSink implements ByteSink {
   }
 
   write(bytes: Uint8Array, start: number, end: number): void {
-    for (let at = start; at < end && this.failure === undefined; ) {
+    for (let at = start; at < end && this.failure === undefined;) {
       const rest = this.#unwritten;
       if (rest !== undefined) {
         rest.pieces?.push(new Uint8Array(bytes.subarray(at, end)));

@@ -46,12 +46,7 @@ export function markOf(name: string): string | undefined {
 
 /** Why a file or directory was kept. */
 export type KeptCause =
-  | 'replaced-data'
-  | 'replaced-aof'
-  | 'lost-writes'
-  | 'ignored-rdb'
-  | 'damaged'
-  | 'raft-divergence';
+  'replaced-data' | 'replaced-aof' | 'lost-writes' | 'ignored-rdb' | 'damaged' | 'raft-divergence';
 
 /** The end of the replication stream at the last shutdown. */
 export const streamTailName = 'replication-tail';

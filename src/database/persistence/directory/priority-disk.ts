@@ -49,7 +49,7 @@ export function withPriority(disk: Disk, makeRoom: MakeRoom): Disk {
 function priorityFile(file: File, path: string, makeRoom: MakeRoom): File {
   return {
     writeNow(bytes, start, end) {
-      for (let at = start; ; ) {
+      for (let at = start; ;) {
         const count = file.writeNow(bytes, at, end);
         const hasFailed = count instanceof Failure;
         if (!hasFailed) at += count;

@@ -52,7 +52,7 @@ export function publishCopyNow(disk: Disk, original: string, move: Move): Failur
   const piece = new Uint8Array(Math.min(stat.sizeBytes, copiedBytesMax));
   const failed = writeAndPublishNow(disk, move, (file) => {
     disk.chmodNow?.(move.from, stat.mode | ownerWriteBit);
-    for (let at = 0; at < stat.sizeBytes; ) {
+    for (let at = 0; at < stat.sizeBytes;) {
       const count = source.readAtNow(at, piece, 0, piece.length) || failure('EIO');
       if (count instanceof Failure) return count;
       const unwritten = writeFully(file, piece.subarray(0, count));
@@ -99,7 +99,7 @@ function failedAt(step: PublishStep, cause: Failure | undefined): PublishFailure
 
 /** Appends all of `bytes`, or fails. */
 export function writeFully(file: Pick<File, 'writeNow'>, bytes: Uint8Array): Failure | undefined {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const written = file.writeNow(bytes, at, bytes.length);
     if (written instanceof Failure) return written;
     if (written === 0) return failure('ENOSPC');

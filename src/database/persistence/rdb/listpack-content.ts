@@ -31,7 +31,7 @@ export class ListpackContent {
     const element = this.#element;
     const elements = isPairs ? count(view, ref) >>> 1 : count(view, ref);
     this.#clear(elements);
-    for (let at = firstAt(view, ref); at !== 0; ) {
+    for (let at = firstAt(view, ref); at !== 0;) {
       const next = readOne(view, ref, at, element);
       if (!this.#enter(ref, at)) return true;
       at = isPairs ? nextAt(view, ref, next) : next;
@@ -44,7 +44,7 @@ export class ListpackContent {
     const view = this.#view;
     let last = Number.NEGATIVE_INFINITY;
     let lastAt = 0;
-    for (let at = firstAt(view, ref); at !== 0; ) {
+    for (let at = firstAt(view, ref); at !== 0;) {
       const scoreAt = nextAt(view, ref, at);
       const score = listpackScore(view, ref, scoreAt);
       // The negated comparison also rejects NaN.

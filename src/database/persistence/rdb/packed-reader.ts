@@ -109,7 +109,7 @@ export class PackedReader {
     const { lists } = this.#values;
     this.#builder.createCollection(types.list, encodings.quicklist, lists.createQuicklist());
     const element = this.#element;
-    for (let at = listpack.firstAt(this.#arena, ref); at !== 0; ) {
+    for (let at = listpack.firstAt(this.#arena, ref); at !== 0;) {
       at = listpack.readOne(this.#arena, ref, at, element);
       lists.pushTail(this.#builder.ref, element.bytes, element.start, element.end);
       // `element` is no longer valid here, because the push may have overwritten its bytes.

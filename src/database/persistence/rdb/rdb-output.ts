@@ -119,7 +119,7 @@ export class RdbOutput {
   }
 
   raw(bytes: Uint8Array, start: number, end: number): void {
-    for (let from = start; from < end; ) {
+    for (let from = start; from < end;) {
       if (this.#at === bufferBytes) this.flush();
       const to = Math.min(end, from + bufferBytes - this.#at);
       copyBytes(bytes, from, to, this.#buffer, this.#at);

@@ -35,7 +35,7 @@ const typesAtRandom = Object.keys(types).length + 1;
 function typesIn(keyspace: Keyspace): ReadonlySet<ValueType> {
   const found: number[] = [];
   for (const db of keyspace.databases) {
-    for (let place = 0; place >= 0; ) place = db.traversal.collect(place, found);
+    for (let place = 0; place >= 0;) place = db.traversal.collect(place, found);
   }
   return new Set(found.map((ref) => typeOf(keyspace.arena, ref)));
 }

@@ -21,14 +21,7 @@ import { more, type ValueBuilder, whole } from './value-builder.ts';
  * XNACK.
  */
 type Part =
-  | 'begin'
-  | 'nodes'
-  | 'groups'
-  | 'pending'
-  | 'consumers'
-  | 'owned'
-  | 'released'
-  | 'producers';
+  'begin' | 'nodes' | 'groups' | 'pending' | 'consumers' | 'owned' | 'released' | 'producers';
 
 type CountedPart = Exclude<Part, 'begin' | 'producers'>;
 

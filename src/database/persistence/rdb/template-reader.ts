@@ -112,7 +112,7 @@ export class TemplateReader {
       const { arena } = this.#builder.host;
       this.#left = count;
       let outcome = more;
-      for (let at = firstAt(arena, listpack); at !== 0 && outcome === more; ) {
+      for (let at = firstAt(arena, listpack); at !== 0 && outcome === more;) {
         at = readOne(arena, listpack, at, this.#entry);
         outcome = this.#keep(this.#entry);
       }
@@ -180,7 +180,7 @@ export class TemplateReader {
       if (outcome === more && count - 1 !== this.#end - this.#next) {
         return this.#input.fail('The number of values does not match the hash template');
       }
-      for (let at = nextAt(arena, listpack, idAt); outcome === more; ) {
+      for (let at = nextAt(arena, listpack, idAt); outcome === more;) {
         at = readOne(arena, listpack, at, entry);
         outcome = this.#add(entry);
       }

@@ -113,7 +113,7 @@ class Sum implements Reduction {
 
   takeDecimals({ count, digits, fractions }: DecimalRun): void {
     this.#isAny = true;
-    for (let i = 0; i < count; ) {
+    for (let i = 0; i < count;) {
       const fraction = fractions[i];
       // Each number is below 2^51, so this sum stays exact.
       let sum = 0;

@@ -81,7 +81,7 @@ export function arring(ctx: Context): void {
   if (size <= 0) fail('ERR size must be positive');
   const root = ringOf(ctx, size);
   let index: Integer = 0;
-  for (let at = 3; at < args.count; ) {
+  for (let at = 3; at < args.count;) {
     const first = remainder(nextOf(ctx, root), size);
     const count = Math.min(args.count - at, Number(addIntegers(size, -first)));
     arrays.setAll(root, first, args, at, at + count);

@@ -15,7 +15,7 @@ export function* relocateArray(mover: Relocator, root: Locator): Walk {
     if (mover.moveAt(holder, word) === 0) return true;
     slice.read(arena, holder, word);
     const { cells } = slice;
-    for (const end = slice.isSparse ? slice.count : slice.capacity; place < end; ) {
+    for (const end = slice.isSparse ? slice.count : slice.capacity; place < end;) {
       const at = 2 * place++;
       if ((arena.i32(cells, at) & 0xff) === cellKinds.block) mover.moveAt(cells, at + 1);
       else mover.workLeft--;

@@ -53,7 +53,7 @@ export class JsonBuilder {
    */
   elements(list: JsonText): JsonText {
     if (isInline(list)) return list;
-    for (let at = list.start; at < list.end; ) at = this.#entryValue(list.bytes, at, list.end) + 1;
+    for (let at = list.start; at < list.end;) at = this.#entryValue(list.bytes, at, list.end) + 1;
     return this.#entries.take();
   }
 

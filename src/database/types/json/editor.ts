@@ -310,7 +310,7 @@ export class JsonEditor {
     const { floatFormat, ref } = array;
     const { bytes, end } = takeLeaves(arena, ref, 0, arena.i32(ref, treeWords.leaves));
     const exact = new TextBuffer(end);
-    for (let at = 0; at < end; ) {
+    for (let at = 0; at < end;) {
       const to = skipValue(bytes, at, end);
       exact.ascii(`${floatText(roundFloat(numberAt(bytes, at, to), floatFormat))},`);
       at = to + 1;

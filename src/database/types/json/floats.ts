@@ -81,7 +81,7 @@ export function narrowText(value: number, format: number): string {
 export function withFloatArrays({ bytes, end, start }: JsonText, format: number): JsonText {
   const out = new TextBuffer(end - start);
   let marks = 0;
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     if (bytes[at] !== chars.openArray || !isNumberStart(bytes[at + 1])) {
       const next = bytes[at] === chars.quote ? skipString(bytes, at) : at + 1;
       out.append(bytes, at, next);
@@ -97,7 +97,7 @@ export function withFloatArrays({ bytes, end, start }: JsonText, format: number)
     out.byte(chars.openArray);
     if (stored !== floatFormats.fp64) out.byte(stored);
     marks += out.length - arrayAt - 1;
-    for (let from = first; from < at; ) {
+    for (let from = first; from < at;) {
       const to = skipValue(bytes, from, end);
       const value = roundFloat(numberAt(bytes, from, to), format);
       if (!Number.isFinite(value)) fail(`value out of range for ${formatNames[format]}`);

@@ -112,7 +112,7 @@ export function firstIndexOf(view: View, tree: number, position: number): number
 export function leafOfIndex(view: View, tree: number, index: number): number {
   const directory = view.i32(tree, treeWords.directory);
   let low = 0;
-  for (let high = view.i32(tree, treeWords.leaves) - 1; low < high; ) {
+  for (let high = view.i32(tree, treeWords.leaves) - 1; low < high;) {
     const middle = (low + high) >>> 1;
     if (view.i32(directory, 2 * middle + 1) > index) high = middle;
     else low = middle + 1;

@@ -56,7 +56,7 @@ export function insertLeaves(arena: Arena, tree: number, position: number, text:
   const firstIndex = firstIndexOf(arena, tree, position);
   const entries: number[] = [];
   let count = 0;
-  for (let at = text.start; at < end; ) {
+  for (let at = text.start; at < end;) {
     const start = at;
     let hasLinks = false;
     for (; at < end && at - start < leafBytes; count++) {

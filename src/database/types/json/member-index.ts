@@ -72,7 +72,7 @@ export function rebuildIndex(host: JsonHost, tree: number, slotsPerMember = tigh
     const bytes = arena.bytes(leaf);
     const start = arena.base(leaf) + textAt;
     const end = start + arena.i32(leaf, textWords.length);
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const nameEnd = skipString(bytes, at);
       insert(host, index, hasher.hash(bytes, at, nameEnd), position);
       at = skipValue(bytes, nameEnd + 1, end) + 1;

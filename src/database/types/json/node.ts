@@ -235,7 +235,7 @@ export class JsonNode {
   #memberIn(position: number, name: Uint8Array): JsonNode | undefined {
     const run = this.#run(position);
     const { bytes, end } = run;
-    for (let at = run.start; at < end; ) {
+    for (let at = run.start; at < end;) {
       let same = 0;
       while (same < name.length && bytes[at + same] === name[same]) same++;
       if (same === name.length) return this.#child(run, at, true, 0);

@@ -131,7 +131,7 @@ export class JsonParser {
   #skipSpace(start: number): number {
     const bytes = this.#bytes;
     let at = start;
-    for (let byte = bytes[at]; byte === space || byte === 10 || byte === 13 || byte === 9; ) {
+    for (let byte = bytes[at]; byte === space || byte === 10 || byte === 13 || byte === 9;) {
       byte = bytes[++at];
     }
     if (at > start) this.#replace(start, at);
@@ -212,7 +212,7 @@ export class JsonParser {
   #string(start: number): number {
     const bytes = this.#bytes;
     const view = this.#view;
-    for (let at = start + 1; ; ) {
+    for (let at = start + 1; ;) {
       // Tests 4 bytes at once. The lowest set bit of `special` lies in the first byte that is a
       // quote or a backslash, or whose value is below 32 or above 127.
       const word = view.getInt32(at, true);

@@ -29,7 +29,7 @@ function resume(mover: Relocator, ref: number, progress: Progress): boolean {
   mover.moveAt(ref, treeWords.index);
   while (progress.position < arena.i32(ref, treeWords.leaves)) {
     const leaf = mover.moveAt(directory, 2 * progress.position);
-    for (let at = nextLink(arena, leaf, progress.offset); at >= 0; ) {
+    for (let at = nextLink(arena, leaf, progress.offset); at >= 0;) {
       const old = linkedBlock(arena, leaf, at);
       const moved = mover.move(old);
       if (moved !== old) arena.copyIn(leaf, textAt + at, linkTo(moved), 0, linkBytes);

@@ -109,7 +109,7 @@ export function spaced(text: JsonText, spacing: Spacing, budget: Budget): JsonTe
     out.ascii(spacing.newline);
     if (spacing.indent !== '') for (let i = 0; i < depth; i++) out.ascii(spacing.indent);
   };
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const byte = bytes[at];
     if (byte === chars.quote || (isContainerStart(byte) && isClosing(bytes[at + 1]))) {
       const next = byte === chars.quote ? skipString(bytes, at) : at + 2;

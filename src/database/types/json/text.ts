@@ -68,7 +68,7 @@ export function skipValue(bytes: Uint8Array, start: number, limit: number): numb
     while (at < limit && bytes[at] !== comma && (bytes[at] | braceBit) !== closeBrace) at++;
     return at;
   }
-  for (let depth = 1; depth > 0; ) {
+  for (let depth = 1; depth > 0;) {
     const byte = bytes[at];
     if (byte === quote) {
       at = skipString(bytes, at);
@@ -137,7 +137,7 @@ export function encodeByte(byte: number, out: TextBuffer): void {
 }
 
 export function isUtf8(bytes: Uint8Array): boolean {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = bytes[at] < 0x80 ? 1 : sequenceBytes(bytes, at);
     if (length === 0) return false;
     at += length;

@@ -89,7 +89,7 @@ test('SCANDUMP and LOADCHUNK copy filters that have several pages and sub-filter
     const [source, target] = [newEngine(), newEngine()];
     source.run(`${family}.RESERVE`, 'k', ...options);
     source.run(`${family}.INSERT`, 'k', 'ITEMS', ...names('i', 500));
-    for (let iterator = 0; ; ) {
+    for (let iterator = 0; ;) {
       const [next, data] = source.run(`${family}.SCANDUMP`, 'k', iterator) as [number, string];
       if (next === 0) break;
       assert.equal(target.run(`${family}.LOADCHUNK`, 'k', next, latin1Bytes(data)), 'OK');

@@ -126,7 +126,7 @@ export class PartCursor {
   /** Returns a copy of a range of the part. */
   read(at: number, length: number): Uint8Array {
     const bytes = new Uint8Array(length);
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const pageRef = this.#page(at + done);
       const offset = (at + done) & pageMask;
       const start = this.#arena.base(pageRef) + offset;
@@ -138,7 +138,7 @@ export class PartCursor {
   }
 
   write(at: number, bytes: Uint8Array): void {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const offset = (at + done) & pageMask;
       const piece = Math.min(bytes.length - done, pageBytes - offset);
       this.#arena.copyIn(this.#page(at + done), offset, bytes, done, done + piece);

@@ -172,7 +172,7 @@ export class PartStore implements TypeStore {
   freeSlice(ref: number, items: number): boolean {
     const { arena } = this;
     const root = rootOf(arena, ref);
-    for (let left = items; partCount(arena, root) > 0; ) {
+    for (let left = items; partCount(arena, root) > 0;) {
       if (left <= 0) return false;
       const part = this.lastPart(root);
       const count = pageCount(arena, root, part);

@@ -37,7 +37,7 @@ export class Centroids {
    * Reorders `values`.
    */
   addValues(values: Float64Array): void {
-    for (let from = 0; from < values.length; ) {
+    for (let from = 0; from < values.length;) {
       const room = Math.max(capacityOf(this.compression) - 1 - this.means.length, this.compression);
       const means = Array.from(values.subarray(from, from + room).sort());
       const [min, max] = [means[0], means[means.length - 1]];
@@ -75,7 +75,7 @@ export class Centroids {
     const means: number[] = [];
     const weights: number[] = [];
     let before = 0;
-    for (let own = 0, added = 0; own < this.means.length || added < other.means.length; ) {
+    for (let own = 0, added = 0; own < this.means.length || added < other.means.length;) {
       const isOwn =
         added === other.means.length ||
         (own < this.means.length && this.means[own] <= other.means[added]);

@@ -92,7 +92,7 @@ export class Estimator {
   /** The number of leading centroids that satisfy `isBefore`, by binary search. */
   #count(isBefore: (index: number) => boolean): number {
     let low = 0;
-    for (let high = this.#digest.means.length; low < high; ) {
+    for (let high = this.#digest.means.length; low < high;) {
       const middle = (low + high) >>> 1;
       if (isBefore(middle)) low = middle + 1;
       else high = middle;

@@ -64,7 +64,7 @@ export class Buckets {
   /** @hot bench/time-series.ts */
   add(batch: Samples): void {
     const states = this.#states;
-    for (let from = 0; from < batch.count && !this.#isFull; ) {
+    for (let from = 0; from < batch.count && !this.#isFull;) {
       const time = batch.time(from);
       if (!this.#isOpen || time >= this.#end || time < this.#start) this.#advance(batch.at(from));
       const to = this.#endOfRun(batch, from);

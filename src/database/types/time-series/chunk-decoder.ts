@@ -54,7 +54,7 @@ function decompress(words: Int32Array, head: number, { count, halves, values }: 
   let leading = 0;
   let trailing = 0;
   let bit = 0;
-  for (let i = 0; bit <= bits; ) {
+  for (let i = 0; bit <= bits;) {
     halves[2 * i] = timeLow;
     halves[2 * i + 1] = timeHigh;
     doubleHalves[0] = valueLow;

@@ -143,7 +143,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
       observers.add(this);
       this.#postings.set(db.index, new Postings());
     }
-    for (let work = 0; ; ) {
+    for (let work = 0; ;) {
       const postings = this.#postings.get(db.index);
       if (postings?.cursor === undefined) return true;
       if (work >= workMax) return false;

@@ -99,7 +99,7 @@ export function chunkAt(view: View, root: number, index: number): number {
 }
 
 export function* rulesOf(view: View, root: number): Generator<number> {
-  for (let rule = view.i32(root, rootWords.rules); rule !== 0; ) {
+  for (let rule = view.i32(root, rootWords.rules); rule !== 0;) {
     // Read the next reference before yielding, because the caller may free the rule.
     const next = view.i32(rule, ruleWords.next);
     yield rule;

@@ -79,7 +79,7 @@ export class TimeSeriesWriter implements TypeWriter {
   step(elements: number): boolean {
     const view = this.#view;
     const chunks = view.i32(this.#root, rootWords.chunks);
-    for (let left = elements; left > 0 && this.#next < chunks; ) {
+    for (let left = elements; left > 0 && this.#next < chunks;) {
       const chunk = chunkAt(view, this.#root, this.#next++);
       left -= view.i32(chunk, chunkWords.size) / bytesPerElement;
       this.#chunk(chunk);

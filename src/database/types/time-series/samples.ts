@@ -134,7 +134,7 @@ export class Samples {
   /** The number of samples before `time`. The samples must be in ascending order. */
   countBefore(time: Time): number {
     let low = 0;
-    for (let high = this.count; low < high; ) {
+    for (let high = this.count; low < high;) {
       const middle = (low + high) >>> 1;
       if (this.time(middle) < time) low = middle + 1;
       else high = middle;

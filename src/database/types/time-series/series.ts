@@ -97,7 +97,7 @@ export class Series {
   chunkIndexOf(root: number, time: Time): number {
     const { arena } = this;
     let low = 0;
-    for (let high = this.chunkCount(root); low < high; ) {
+    for (let high = this.chunkCount(root); low < high;) {
       const middle = (low + high) >>> 1;
       if (timeAt(arena, chunkAt(arena, root, middle), chunkWords.lastTime) < time) low = middle + 1;
       else high = middle;

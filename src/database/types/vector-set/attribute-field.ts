@@ -124,7 +124,7 @@ class Scanner {
   #list(): FieldValue | undefined {
     const values: FieldValue[] = [];
     let depth = 1;
-    for (let isFirst = true; ; ) {
+    for (let isFirst = true; ;) {
       if (this.#takes('[')) {
         if (depth++ === 1) values.push(innerList);
         isFirst = true;

@@ -57,7 +57,7 @@ class AioBatch extends Batch {
   run(results: Int32Array): void {
     const { count } = this;
     this.count = 0;
-    for (let at = 0; at < count; ) {
+    for (let at = 0; at < count;) {
       const list = this.#list.address + BigInt(8 * at);
       const taken = this.#system.call(numbers.submit, this.#context, BigInt(count - at), list, 0n);
       if (taken > 0) {
@@ -72,7 +72,7 @@ class AioBatch extends Batch {
 
   #collect(count: number, results: Int32Array): void {
     const { address, words } = this.#events;
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const wanted = BigInt(left);
       const got = this.#system.call(numbers.getEvents, this.#context, wanted, wanted, address);
       assert(got >= 0 || got === interrupted, 'aio: the results can be fetched');

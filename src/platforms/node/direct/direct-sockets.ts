@@ -173,7 +173,7 @@ export class DirectSockets {
    * or fails is reported to the handle's owner.
    */
   sendAll(handles: readonly Handle[], ranges: readonly Uint8Array[], count: number): void {
-    for (let from = 0; from < count; ) {
+    for (let from = 0; from < count;) {
       const to = this.#sendStaged(handles, ranges, from, count);
       for (let i = from; i < to; i++) {
         const result = this.#sendResults[i];

@@ -124,7 +124,7 @@ export class IoThread {
   receive(): void {
     const { reader, writer } = this.#port;
     const { bytes } = reader;
-    for (let room = receivedBytesMax; room > 0 && reader.next(); ) {
+    for (let room = receivedBytesMax; room > 0 && reader.next();) {
       const { end, id, kind, start } = reader;
       room -= end - start + readBytes;
       if (kind !== report.received) {

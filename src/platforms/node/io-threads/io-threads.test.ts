@@ -139,7 +139,7 @@ test(
       // Each reply is expensive, and each client sends its next request immediately.
       const accepted = (connection: Connection): void => {
         const received = (bytes: Uint8Array, end: number): void => {
-          for (const fromUs = clock.monotonicUs(); clock.monotonicUs() < fromUs + 2000; );
+          for (const fromUs = clock.monotonicUs(); clock.monotonicUs() < fromUs + 2000;);
           connection.write(bytes, 0, end);
         };
         connection.handler = { received, drained() {}, closed() {} };

@@ -117,7 +117,7 @@ export class Crowd {
 
   /** Advances time until `isOver`, which is evaluated ten times a second. False after `ms`. */
   run(ms: number, isOver = (): boolean => false): boolean {
-    for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       let isDue = false;
       this.#after(tickUs, () => {
         isDue = true;

@@ -108,7 +108,7 @@ export class ClusterObserver extends Observer<ClusterMember> {
 
   /** Inspects bytes that one node sends to another. They may hold several packets of one turn. */
   sent(from: Machine, to: string, bytes: Uint8Array, atUs: number): void {
-    for (let at = 0; at + prefixBytes <= bytes.length; ) {
+    for (let at = 0; at + prefixBytes <= bytes.length;) {
       const end = at + packetLength(bytes, at);
       if (end === at || end > bytes.length) return;
       this.#speaker = from;

@@ -54,7 +54,7 @@ export function shrink<S extends Scenario>(
     const { violations } = topology.stage(scenario).play();
     return violations.some((violation) => violation.invariant === invariant);
   };
-  for (let scenario = failing; ; ) {
+  for (let scenario = failing; ;) {
     const lastMs = Math.max(0, ...scenario.steps.map(({ atMs }) => atMs));
     const troubleMs = Math.max(lastMs + 1, Math.floor(scenario.troubleMs / 2));
     const plainer = scenario.environment === undefined ? [] : plainerThan(scenario.environment);

@@ -107,7 +107,7 @@ function minimize(history: readonly Operation[], visitsMax: number): Anomaly {
   const initial = order[start]?.[1] ?? {};
   others = others.filter((it) => !order.some(([earlier], i) => i < start && earlier === it));
   const seen = JSON.stringify(last.outcome);
-  for (let count = -1; count !== others.length; ) {
+  for (let count = -1; count !== others.length;) {
     count = others.length;
     for (const operation of [...others].reverse()) {
       const writes = operation.commands.filter(([name]) => name === 'SET' || name === 'RPUSH');

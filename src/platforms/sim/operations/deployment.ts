@@ -154,7 +154,7 @@ export class Deployment {
 
   /** Repeats a command until the server runs it. Returns null if the server is stopped. */
   *order(instance: Instance, ...command: Command): Task<Answer> {
-    for (const sinceMs = this.site.nowMs; instance.isUp; ) {
+    for (const sinceMs = this.site.nowMs; instance.isUp;) {
       const [answer] = yield* this.ask(instance, [command]);
       if (answer !== undefined && !`${answer}`.startsWith('-LOADING')) return answer;
       yield* this.retry(sinceMs, `${instance.name} does not answer ${command[0]}`);

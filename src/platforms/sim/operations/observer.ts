@@ -196,7 +196,7 @@ export class RuleObserver extends Observer<ServerMember> {
 function dataOf({ engine }: Server): DataSet {
   const { arena, databases } = engine.keyspace;
   const refs: number[] = [];
-  for (let cursor = 0; cursor >= 0 && databases[0].size > 0; )
+  for (let cursor = 0; cursor >= 0 && databases[0].size > 0;)
     cursor = databases[0].traversal.collect(cursor, refs);
   const keys = refs.map((ref) => {
     const start = arena.base(ref) + keyAt(arena, ref);

@@ -21,7 +21,7 @@ const busyFields = [
 /** Returns early with a replica that waits for an operator, if there is one. */
 export function* settle(deployment: Deployment): Task<Instance | undefined> {
   const goals: Goals = new Map();
-  for (const sinceMs = deployment.site.nowMs; ; ) {
+  for (const sinceMs = deployment.site.nowMs; ;) {
     yield* deployment.survey();
     const { running } = deployment;
     for (const server of running.filter(({ info }) => info.get('role') === 'master')) {

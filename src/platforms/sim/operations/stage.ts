@@ -115,7 +115,7 @@ class OperationsStage extends Stage<OperationsScenario, ServerMember> {
   /** The observer has checked each refusal, so the operator accepts the loss. */
   *#settle(): Task {
     const deployment = this.#deployment;
-    for (const sinceMs = deployment.site.nowMs; ; ) {
+    for (const sinceMs = deployment.site.nowMs; ;) {
       const replica = yield* settle(deployment);
       if (replica?.upstream === undefined) return;
       yield* repoint(deployment, replica, replica.upstream);

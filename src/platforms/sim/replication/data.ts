@@ -23,7 +23,7 @@ export function dataOf(keyspace: Keyspace): Data {
   let lost: string | undefined;
   for (const db of databases) {
     if (db.size === 0) continue;
-    for (let cursor = 0; cursor >= 0; ) {
+    for (let cursor = 0; cursor >= 0;) {
       const found: number[] = [];
       cursor = db.traversal.collect(cursor, found);
       for (const ref of found) {

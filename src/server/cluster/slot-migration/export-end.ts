@@ -165,7 +165,7 @@ export class ExportEnd {
   // Receiving.
 
   #received(bytes: Uint8Array, end: number): void {
-    for (let at = 0; at < end && !this.#isClosed; ) {
+    for (let at = 0; at < end && !this.#isClosed;) {
       const reply = this.#parser.next(bytes, at, end);
       at = this.#parser.position;
       if (reply?.is === 'broken') this.#listener.lost(`The target sent: ${reply.reason}`);

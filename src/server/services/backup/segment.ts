@@ -94,7 +94,7 @@ export function changesIn(log: Uint8Array): Uint8Array | undefined {
   const parser = new RequestParser({ maxBulkBytes: Number.POSITIVE_INFINITY });
   const bytes = new Uint8Array(log.length);
   let length = 0;
-  for (let at = 0; at < log.length; ) {
+  for (let at = 0; at < log.length;) {
     const isNote = log[at] === hash;
     let end = log.subarray(at, at + annotationBytesMax).indexOf(newline) + at + 1;
     if (!isNote) end = parser.next(log, at, log.length) > 0 ? parser.position : at;
@@ -165,7 +165,7 @@ export class ChangesScan {
   add(encoded: Uint8Array): boolean {
     const command = this.#command;
     command.isInTransaction = false;
-    for (let at = 0; at < encoded.length; ) {
+    for (let at = 0; at < encoded.length;) {
       if (!command.isInTransaction) command.unitAt = at;
       const isAnnotation = encoded[at] === hash;
       const next = isAnnotation ? this.#annotation(encoded, at) : this.#request(encoded, at);

@@ -55,7 +55,7 @@ function addReply(out: ByteBuffer, reply: Uint8Array, isBase64: boolean): void {
 function addValue(out: ByteBuffer, reply: Uint8Array, isBase64: boolean): void {
   /** The number of items still to be written in each open array. */
   const open: number[] = [];
-  for (let at = 0; at < reply.length; ) {
+  for (let at = 0; at < reply.length;) {
     const { count, end, next, start, type } = elementAt(reply, at);
     at = next;
     if (count > 0) {

@@ -104,7 +104,7 @@ export class GraphEditor {
     const { links } = this;
     const chosen: number[] = [];
     let refusalsLeft = wanted;
-    for (let next = 0; next < count && chosen.length < wanted && refusalsLeft > 0; ) {
+    for (let next = 0; next < count && chosen.length < wanted && refusalsLeft > 0;) {
       let size = 0;
       for (; next < count && size < groupMax; next++) {
         if (refs[next] === node) continue;
@@ -192,7 +192,7 @@ export class GraphEditor {
     distances.measure(words, first, count);
     for (let i = 0; i < count; i++) lengths[i] = distances.results[i];
     let farthest = 0;
-    for (let tests = 0; tests < coverTestsMax; ) {
+    for (let tests = 0; tests < coverTestsMax;) {
       let longest = 0;
       for (let i = 1; i < count; i++) if (lengths[i] > lengths[longest]) longest = i;
       const length = lengths[longest];

@@ -109,7 +109,7 @@ export class GraphSearch {
     const { distances } = this;
     let node = arena.i32(root, graphWords.entry);
     let least = distances.to(node);
-    for (let above = arena.i32(root, graphWords.top); above > layer; ) {
+    for (let above = arena.i32(root, graphWords.top); above > layer;) {
       const from = node;
       const words = arena.words(from);
       const head = (arena.base(from) >>> 2) + linksAt(arena, root, from, above);

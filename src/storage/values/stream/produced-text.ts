@@ -145,7 +145,7 @@ export function* ownershipTexts(view: View, ref: number): Generator<string> {
 /** Splits a payload into its parts. Returns undefined if it is malformed. */
 function partsOf(text: string): string[] | undefined {
   const parts: string[] = [];
-  for (let at = 1; at < text.length; ) {
+  for (let at = 1; at < text.length;) {
     const colon = text.indexOf(':', at);
     const length = Number(colon < 0 ? Number.NaN : text.slice(at, colon));
     const end = colon + 1 + length;

@@ -76,7 +76,7 @@ export class ZsetIndexer {
     const records = this.#runRecords;
     this.#tables.reserve(table, end - first);
     this.#entries.seek(sourceTree, first);
-    for (let left = end - first; left > 0; ) {
+    for (let left = end - first; left > 0;) {
       const taken = this.#entries.take(left, true, records, this.#runScores);
       for (let i = 0; i < taken; i++) records[i] = duplicateRecord(arena, records[i]);
       this.#insertRun(table, taken);

@@ -217,7 +217,7 @@ export class ZsetListpacks {
     const last = lastAt(arena, root);
     if (last === 0 || listpackScore(arena, root, last) < score) return terminatorAt;
     const member = this.#member;
-    for (let at = firstAt(arena, root); at !== 0; ) {
+    for (let at = firstAt(arena, root); at !== 0;) {
       const scoreAt = nextAt(arena, root, at);
       const own = listpackScore(arena, root, scoreAt);
       if (own > score) return at;

@@ -155,7 +155,7 @@ export class Zsets {
       return true;
     }
     const records = this.#records;
-    for (let left = members; left > 0; ) {
+    for (let left = members; left > 0;) {
       const isMore = this.#trees.freeLeaf(this.#treeOf(root), records);
       left -= Math.max(1, records.length);
       for (const record of records) arena.free(record);
@@ -436,7 +436,7 @@ export class Zsets {
     const records = this.#records;
     // If few members remain, a new table for them is cheaper than removing the others from the old.
     const rebuilds = members > 2 * (this.length(ref) - members);
-    for (let left = members; left > 0; ) {
+    for (let left = members; left > 0;) {
       left -= this.#trees.removeSome(this.#treeOf(root), rank, left, records);
       assert(records.length > 0, 'zset: the range to remove exists');
       for (const record of records) {

@@ -59,7 +59,7 @@ function open(file: string): number {
 
 function write(output: number, bytes: Uint8Array): void {
   try {
-    for (let at = 0; at < bytes.length; ) at += writeSync(output, bytes, at);
+    for (let at = 0; at < bytes.length;) at += writeSync(output, bytes, at);
   } catch (error) {
     throw failure(`Error writing data to file: ${messageOf(error)}`);
   }

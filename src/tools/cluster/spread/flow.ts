@@ -49,7 +49,7 @@ export function send(source: Vertex, sink: Vertex): void {
       if (next !== sink) queue.add(next);
     }
   }
-  for (let vertex = sink; vertex !== source; ) {
+  for (let vertex = sink; vertex !== source;) {
     const arc = reachedBy.get(vertex);
     assert(arc !== undefined, 'flow: the sink is reachable');
     const isForward = arc.to === vertex;

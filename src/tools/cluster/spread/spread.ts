@@ -89,7 +89,7 @@ async function runPlan(shards: readonly Shard[], plan: Plan, waitMs: number): Pr
   const runner = new FailoverRunner(primariesAfter(shards, []), waitMs);
   const done: Failover<LocatedMember>[] = [];
   let left = plan;
-  for (let failures = 0; left.length > 0 && failures < failuresMax; ) {
+  for (let failures = 0; left.length > 0 && failures < failuresMax;) {
     const [failover, ...rest] = left;
     printLine('info', `>>> ${describeFailover(failover)}`);
     const obstacle = await runner.run(failover);

@@ -60,7 +60,7 @@ export function migrateSlots(ctx: Context, service: ClusterService): void {
   if (slotMigrations.refusal !== undefined) fail(slotMigrations.refusal);
   const orders: ExportOrder[] = [];
   const seen = new Set<number>();
-  for (let i = 2; i < args.count; ) {
+  for (let i = 2; i < args.count;) {
     // valkey-cli sends a trailing NUL in this keyword.
     if (untilNul(args.word(i)) !== 'slotsrange') fail(replyErrors.syntax);
     const { next, owner, ranges } = readRanges(ctx, cluster, i + 1);
@@ -206,7 +206,7 @@ function establish(ctx: Context, service: ClusterService): void {
   let name = '';
   let sourceId = '';
   let read: ReadRanges | undefined;
-  for (let i = 3; i < args.count; ) {
+  for (let i = 3; i < args.count;) {
     if (args.is(i, 'slotsrange') && read === undefined) {
       read = isTold ? readReplicatedRanges(ctx, i + 1) : readRanges(ctx, cluster, i + 1);
       i = read.next;

@@ -46,7 +46,7 @@ export class SlotStream extends FeedStream {
   #sort(): void {
     const { bytes, length } = this;
     let to = this.#sortedTo;
-    for (let at = to; at < length; ) {
+    for (let at = to; at < length;) {
       const count = this.#parser.next(bytes, at, length);
       const next = this.#parser.position;
       if (this.#isWanted(count)) {

@@ -26,13 +26,7 @@ import { isSharedDirective } from '../settings/shared-directives.ts';
 type PlacementEngine = Pick<Engine, 'cluster' | 'config' | 'gates' | 'keyspace' | 'registry'>;
 
 export type Placement =
-  | 'member'
-  | 'group'
-  | 'session'
-  | 'login'
-  | 'read'
-  | 'foreignScan'
-  | 'leader';
+  'member' | 'group' | 'session' | 'login' | 'read' | 'foreignScan' | 'leader';
 
 const byTrait: Readonly<Partial<Record<Trait, Placement>>> = {
   on_member: 'member',

@@ -304,7 +304,7 @@ export class Router implements CommitPolicy {
   #findWriters(old: Attachment, fenceIndex: number): boolean {
     const { log } = this.raft;
     if (old.channel === undefined) return true;
-    for (let index = old.reportedIndex + 1; index <= fenceIndex; ) {
+    for (let index = old.reportedIndex + 1; index <= fenceIndex;) {
       const entries = log.entries(index, scanBytes);
       if (entries.length === 0) return false;
       for (const entry of entries) {

@@ -42,7 +42,7 @@ export function* pass(options: PassOptions): Generator<Subject, void> {
   yield subjectOf('definitions');
   for (const db of databases) {
     for (const { name } of auxiliary.indexes(db.index)) yield subjectOf('index', name, db.index);
-    for (let cursor = 0; db.size > 0; ) {
+    for (let cursor = 0; db.size > 0;) {
       const found: number[] = [];
       cursor = db.traversal.scan(cursor, keysPerScan, found);
       for (const name of namesOf(options.keyspace, found)) yield* keySubjects(options, db, name);
@@ -99,7 +99,7 @@ function compactNames({ arena }: Keyspace, ref: number): string[] {
   const cursor = typeOf(arena, ref) === types.hash ? new HashCursor(arena) : new SetCursor(arena);
   const name = cursor instanceof HashCursor ? cursor.field : cursor.member;
   const names: string[] = [];
-  for (cursor.begin(ref); cursor.next(); ) addName(names, name);
+  for (cursor.begin(ref); cursor.next();) addName(names, name);
   return names;
 }
 

@@ -150,11 +150,11 @@ export class ValueSums {
     const members = this.#members;
     let total = sum.value;
     if (typeOf(this.#keyspace.arena, ref) === types.hash) {
-      for (fields.begin(ref); fields.next(); ) {
+      for (fields.begin(ref); fields.next();) {
         total += sum.reset().element(fields.field).element(fields.value).number(fields.time).value;
       }
     } else {
-      for (members.begin(ref); members.next(); ) {
+      for (members.begin(ref); members.next();) {
         total += sum.reset().element(members.member).number(members.time).value;
       }
     }

@@ -280,7 +280,7 @@ export class Leader {
 /** Returns views of the backlog's bytes from `from` on. */
 function piecesOf(backlog: Backlog, from: number): Uint8Array[] {
   const pieces: Uint8Array[] = [];
-  for (let offset = from; offset < backlog.end; ) {
+  for (let offset = from; offset < backlog.end;) {
     const { bytes, length, start } = backlog.blockAt(offset);
     pieces.push(bytes.subarray(offset - start, length));
     offset = start + length;

@@ -298,7 +298,7 @@ export function replaceSegments(
 /** Deletes the segments that begin after `index`, newest first, so that a crash leaves no gap. */
 function deleteAfter(place: Place, segments: Segment[], index: number): Failure | undefined {
   const { directory, disk } = place;
-  for (let last = segments.at(-1); last !== undefined && last.firstIndex > index; ) {
+  for (let last = segments.at(-1); last !== undefined && last.firstIndex > index;) {
     const failed = disk.unlinkNow(last.path);
     if (failed !== undefined && failed.code !== 'ENOENT') return failed;
     const unsynced = disk.syncDirectoryNow(directory);

@@ -87,7 +87,7 @@ export class Segment {
       if (count instanceof Failure) return count;
       if (count < piece.length) return position;
       let at = 0;
-      for (let record = decodeRecord(piece, 0); record !== undefined; ) {
+      for (let record = decodeRecord(piece, 0); record !== undefined;) {
         if (!visit(record, position + at)) return position + at;
         at += record.record.length;
         record = decodeRecord(piece, at);

@@ -220,7 +220,7 @@ function readEntries(reader: FieldReader, prevLogIndex: number): readonly Entry[
   // The log keeps the records. `slice` would not copy them if the network passed a Node.js Buffer.
   const bytes = new Uint8Array(received);
   const entries: Entry[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const entry = decodeRecord(bytes, at);
     if (entry === undefined || entry.kind === 'checkpoint') throw new Malformed('wrong checksum');
     if (entry.index !== prevLogIndex + entries.length + 1) throw new Malformed('wrong index');

@@ -143,7 +143,7 @@ export class ReplayPlan {
     let root = key;
     while (keys.get(root, parentField) !== 0) root = keys.get(root, parentField);
     // Path compression.
-    for (let each = key; each !== root; ) {
+    for (let each = key; each !== root;) {
       const next = keys.get(each, parentField);
       keys.set(each, parentField, root);
       each = next;

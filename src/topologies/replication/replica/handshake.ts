@@ -78,13 +78,7 @@ export interface HandshakeStep {
 }
 
 type ReplconfStep =
-  | 'port'
-  | 'address'
-  | 'plain'
-  | 'capabilities'
-  | 'version'
-  | 'ownId'
-  | 'primaryId';
+  'port' | 'address' | 'plain' | 'capabilities' | 'version' | 'ownId' | 'primaryId';
 type Waiting = 'ping' | 'auth' | ReplconfStep | 'lineage' | 'rollback' | 'psync';
 
 /**

@@ -19,12 +19,7 @@ import type { StreamRefusal } from './stream.ts';
 import { SyncFailures } from './sync-failures.ts';
 
 export type LinkState =
-  | 'connect'
-  | 'connecting'
-  | 'handshake'
-  | 'transfer'
-  | 'loading'
-  | 'connected';
+  'connect' | 'connecting' | 'handshake' | 'transfer' | 'loading' | 'connected';
 
 export type LinkEffect =
   | { readonly do: 'connect'; readonly isQuiet: boolean }

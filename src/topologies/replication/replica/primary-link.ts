@@ -379,7 +379,7 @@ export class PrimaryLink extends UpstreamLink {
   #applyBuffered(bytesMin: number): void {
     const { connection, syncBuffer } = this;
     this.machine.lastIoMs = this.nowMs;
-    for (let count = 0; count <= bytesMin && syncBuffer.length > 0 && !this.#isDeferred; ) {
+    for (let count = 0; count <= bytesMin && syncBuffer.length > 0 && !this.#isDeferred;) {
       const bytes = syncBuffer.shift();
       count += bytes.length;
       this.#apply(bytes, 0, bytes.length);

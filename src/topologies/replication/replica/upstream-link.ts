@@ -155,7 +155,7 @@ export abstract class UpstreamLink {
 
   protected take(bytes: Uint8Array, end: number): void {
     const attempt = this.#attempt;
-    for (let at = 0; at < end && attempt === this.#attempt && this.connection !== undefined; ) {
+    for (let at = 0; at < end && attempt === this.#attempt && this.connection !== undefined;) {
       if (this.state === 'handshake') at = this.#takeLine(bytes, at, end);
       else if (this.state === 'transfer') at = this.takePayload(bytes, at, end);
       else {

@@ -168,7 +168,7 @@ function overlaps(
   other: readonly Claim[],
 ): [number, number, Claim, Claim][] {
   const found: [number, number, Claim, Claim][] = [];
-  for (let first = 0, i = 0, j = 0; first < slotCount; ) {
+  for (let first = 0, i = 0, j = 0; first < slotCount;) {
     const last = Math.min(one[i][1], other[j][1]);
     found.push([first, last, one[i], other[j]]);
     if (one[i][1] === last) i++;

@@ -36,13 +36,7 @@ export type SourceEffect =
   | { readonly do: 'end'; readonly problem: string | undefined };
 
 type SourcePhase =
-  | 'asking'
-  | 'copying'
-  | 'catching-up'
-  | 'frozen'
-  | 'taking'
-  | 'resolving'
-  | 'ended';
+  'asking' | 'copying' | 'catching-up' | 'frozen' | 'taking' | 'resolving' | 'ended';
 
 export class HandoverSource {
   readonly #slots: Frozen;

@@ -94,7 +94,7 @@ export async function* measureKeys(options: MeasureOptions): AsyncGenerator<Step
   const { budgetBytes, stepKeys } = hasTraffic ? paces.careful : paces.fast;
   let count = stepKeys;
   let refused = 0;
-  for (let cursor = '0'; ; ) {
+  for (let cursor = '0'; ;) {
     const command = mayScript
       ? ['EVAL_RO', script, 0, cursor, count, budgetBytes, bytesMin?.() ?? 0]
       : ['SCAN', cursor, 'COUNT', count];

@@ -142,7 +142,7 @@ async function inSlices<Value, Result>(
   steps: Generator<Value, Result>,
   take: (value: Value) => boolean,
 ): Promise<Result | undefined> {
-  for (let startMs = performance.now(); ; ) {
+  for (let startMs = performance.now(); ;) {
     const step = steps.next();
     if (step.done) return step.value;
     if (!take(step.value)) return undefined;

@@ -65,7 +65,7 @@ function writeContainer(bytes: Uint8Array, start: number, end: number, out: Text
     writeHead(majors.tag, floatArrays.get(format)!.tag, out);
     writeHead(majors.bytes, count * floatArrays.get(format)!.bytes, out);
   }
-  for (let at = first; at < end - 1; ) {
+  for (let at = first; at < end - 1;) {
     const from = valueAt(at);
     const to = skipValue(bytes, from, end);
     if (isObject) writeValue(bytes, at, from - 1, out);

@@ -40,7 +40,7 @@ export function parseAggregate(
   const parser = new StepParser('aggregate');
   const flags = new Set<string>();
   let cursor: CursorRequest | undefined;
-  for (let at = queryAt + 1; at < args.count; ) {
+  for (let at = queryAt + 1; at < args.count;) {
     const option = keywordAt(args, at);
     let next = Math.max(parser.parse(args, at), options.parse(args, at));
     if (flagNames.includes(option)) {

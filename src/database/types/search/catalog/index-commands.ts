@@ -391,7 +391,7 @@ export function tagsOf(ctx: QueryContext, index: SearchIndex, name: string): str
   const { documents } = index;
   const tags = index.tags(field);
   const isVisible = (tag: string): boolean => {
-    for (const cursor = tags.postings(tag)!; cursor.next() !== endId; ) {
+    for (const cursor = tags.postings(tag)!; cursor.next() !== endId;) {
       const slot = documents.slotOf(cursor.id);
       if (slot >= 0 && includesKey(ctx, documents.key(slot))) return true;
     }

@@ -395,7 +395,7 @@ class Indexer implements KeyObserver {
 
 export function keysOf({ documents }: SearchIndex): string[] {
   const keys: string[] = [];
-  for (const cursor = documents.all(); cursor.next() !== endId; ) {
+  for (const cursor = documents.all(); cursor.next() !== endId;) {
     keys.push(documents.key(documents.slotOf(cursor.id)));
   }
   return keys;

@@ -154,7 +154,7 @@ export function describe(ctx: QueryContext, entry: IndexEntry, index: SearchInde
 export function includedCount(ctx: QueryContext, index: SearchIndex): number {
   const { documents } = index;
   let count = 0;
-  for (const cursor = documents.all(); cursor.next() !== endId; ) {
+  for (const cursor = documents.all(); cursor.next() !== endId;) {
     if (includesKey(ctx, documents.key(documents.slotOf(cursor.id)))) count++;
   }
   return count;

@@ -52,7 +52,7 @@ function pieceOf(keys: readonly string[], bytes: number): Uint8Array {
 export function loadSubset(entry: IndexEntry, piece: Uint8Array): boolean {
   const view = new DataView(piece.buffer, piece.byteOffset, piece.length);
   entry.subset ??= [];
-  for (let at = 0; at < piece.length; ) {
+  for (let at = 0; at < piece.length;) {
     const start = at + lengthBytes;
     at = start > piece.length ? start : start + view.getUint32(at, true);
     if (at > piece.length || at - start > textBytesMax) return false;

@@ -12,7 +12,7 @@ const scalar = /[^,\]}]+/y;
 /** `text` must be valid JSON without white space, as the JSON type prints it. */
 export function replyExpanded(reply: ReplyWriter, text: string): void {
   const open: { mark: number; count: number }[] = [];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const character = text[at];
     if (character === ',' || character === ':') at++;
     else if (character === ']' || character === '}') {

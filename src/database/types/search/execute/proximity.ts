@@ -109,7 +109,7 @@ export function closestDistance(
   rightCount: number,
 ): number {
   let closest = Math.abs(left[0] - right[0]);
-  for (let i = 0, j = 0; closest > 1 && i < leftCount && j < rightCount; ) {
+  for (let i = 0, j = 0; closest > 1 && i < leftCount && j < rightCount;) {
     closest = Math.min(closest, Math.abs(left[i] - right[j]));
     if (right[j] > left[i]) i++;
     else j++;

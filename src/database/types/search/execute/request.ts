@@ -63,7 +63,7 @@ export function parseSearch(args: Args, queryAt: number, settings: QuerySettings
     withPayloads: false,
     withSortKeys: false,
   };
-  for (let at = queryAt + 1; at < args.count; ) {
+  for (let at = queryAt + 1; at < args.count;) {
     let next = request.options.parse(args, at);
     if (next === at)
       next = parseFlag(request, keywordAt(args, at)) ? at + 1 : parseOption(request, args, at);

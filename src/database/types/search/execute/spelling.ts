@@ -62,7 +62,7 @@ export function parseSpelling(
     distance: 1,
     hasCounts: false,
   };
-  for (let at = 3; at < args.count; ) {
+  for (let at = 3; at < args.count;) {
     const option = keywordAt(args, at);
     if (option === 'DISTANCE') {
       if (at + 1 >= args.count) fail('DISTANCE arg is given but no DISTANCE comes after');

@@ -83,7 +83,7 @@ export class RangeTree {
 
   /** Removes all points of the slot. */
   remove(slot: number): void {
-    for (let entry = this.#firstOfSlot.get(slot); entry !== 0; ) {
+    for (let entry = this.#firstOfSlot.get(slot); entry !== 0;) {
       let node = rootNode;
       for (let level = 0; ; level++) {
         if (this.#count(node, -1) < mergeEntriesMax) this.#merge(node);

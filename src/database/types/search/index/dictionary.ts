@@ -95,7 +95,7 @@ export class Dictionary implements Terms {
     const table = this.#table;
     const terms: string[] = [];
     const end = this.#seekPast(matcher.prefix);
-    for (let position = this.#seek(matcher.prefix); position < end && terms.length < limit; ) {
+    for (let position = this.#seek(matcher.prefix); position < end && terms.length < limit;) {
       const number = order.itemAt(position);
       spend?.(1 + (table.length(number) >> 3));
       const address = table.address(number);

@@ -114,7 +114,7 @@ export class KeyDocument implements StoredDocument {
     if (this.#json !== undefined) return [['$', this.jsonTexts('$')[0]]];
     const cursor = this.#cursor;
     const entries: [string, string][] = [];
-    for (cursor.begin(this.#ref); cursor.next(); ) {
+    for (cursor.begin(this.#ref); cursor.next();) {
       if (!this.#isPayload(cursor.field))
         entries.push([textOf(cursor.field), textOf(cursor.value)]);
     }
@@ -131,7 +131,7 @@ export class KeyDocument implements StoredDocument {
     const cursor = this.#cursor;
     const { field, value } = cursor;
     reply.map(this.#keyspace.values.hashes.visible(this.#ref));
-    for (cursor.begin(this.#ref); cursor.next(); ) {
+    for (cursor.begin(this.#ref); cursor.next();) {
       reply.bulk(field.bytes, field.start, field.end);
       reply.bulk(value.bytes, value.start, value.end);
     }

@@ -116,7 +116,7 @@ export class ListCursor implements PostingCursor {
     }
     const { positions } = this;
     let count = 0;
-    for (let position = 0; at < end; ) {
+    for (let position = 0; at < end;) {
       if (bytes[at] < 128) {
         position += bytes[at++];
       } else {

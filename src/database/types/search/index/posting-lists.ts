@@ -174,7 +174,7 @@ export class PostingLists {
       const bytes = this.pool.bytes(blocks[i + addressWord]);
       const start = this.pool.base(blocks[i + addressWord]);
       const payload = { bytes, start, end: start };
-      for (let id = 0; payload.end < start + blocks[i + lengthWord]; ) {
+      for (let id = 0; payload.end < start + blocks[i + lengthWord];) {
         id += readVarint(bytes, payload.end);
         const lengthAt = afterVarint(bytes, payload.end);
         payload.start = afterVarint(bytes, lengthAt);

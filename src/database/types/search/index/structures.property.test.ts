@@ -32,7 +32,7 @@ function checkCursor(
   visit = (_id: number): void => {},
 ): void {
   const stride = [1, 3, 2000][prng.below(3)];
-  for (let target = 1; target <= endId; ) {
+  for (let target = 1; target <= endId;) {
     let id = (target === (cursor?.id ?? 0) + 1 ? cursor?.next() : cursor?.skipTo(target)) ?? endId;
     while (id !== endId && documents.slotOf(id) < 0) id = cursor!.next();
     assert.equal(id, expected.find((one) => one >= target) ?? endId);
@@ -92,7 +92,7 @@ slowTest('postings agree with a scan of the documents while they are changed and
     prng,
   });
   for (const key of model.keys()) documents.remove(documents.find(key));
-  for (let sweeps = 0; sweeps < 2; ) if (dictionary.reclaim(documents)) sweeps++;
+  for (let sweeps = 0; sweeps < 2;) if (dictionary.reclaim(documents)) sweeps++;
   assert.deepEqual([dictionary.bytes, dictionary.postingCount, pool.usedBytes], [0, 0, 0]);
 });
 

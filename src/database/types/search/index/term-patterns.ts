@@ -66,7 +66,7 @@ function wildcardMatcher(parts: readonly number[]): TermMatcher {
     // After a mismatch, the last `*` takes one more character.
     let retryPart = -1;
     let retryAt = start;
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const wanted = part < parts.length ? parts[part] : 256;
       part++;
       if (wanted === bytes[at]) {
@@ -131,7 +131,7 @@ class FuzzyMatcher implements TermMatcher {
     for (let i = Math.min(wanted.length, distance); i >= 0; i--) row[i] = i;
     let length = 0;
     let wasNear = false;
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const next = afterCharacter(bytes, at, end);
       const character = characterOf(bytes, at, next);
       at = next;

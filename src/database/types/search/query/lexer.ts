@@ -91,7 +91,7 @@ class Lexer {
 
   tokens(): Token[] {
     const { length } = this.#query;
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       at = this.#quoted(at) || this.#value(at) || this.#operator(at);
       if (this.#tokens.length > queryTokensMax) tooManyTokens();
     }

@@ -37,7 +37,7 @@ function itemsOf(bytes: Uint8Array): ModuleItem[] | string {
   input.begin(bytes, 0, bytes.length);
   const reader = new ModuleInput(input);
   const items: ModuleItem[] = [];
-  for (let room = decodedBytesMax; input.at < input.end; ) {
+  for (let room = decodedBytesMax; input.at < input.end;) {
     const item = reader.item() < 0 ? undefined : reader.lastItem;
     if (item === undefined) return `item ${items.length + 1} cannot be decoded`;
     room -= itemOverheadBytes + (item instanceof Uint8Array ? item.length : 0);

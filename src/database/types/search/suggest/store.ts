@@ -99,7 +99,7 @@ export class SuggestionStore implements TypeStore {
 
   freeSlice(ref: number, items: number): boolean {
     const root = rootOf(this.#arena, ref);
-    for (let freed = 0; freed < Math.max(1, items); ) {
+    for (let freed = 0; freed < Math.max(1, items);) {
       const records: number[] = [];
       const hasMore = this.#trees.freeLeaf(root, records);
       for (const record of records) this.#arena.free(record);

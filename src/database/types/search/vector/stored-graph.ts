@@ -124,7 +124,7 @@ export class StoredGraph {
     if (header.some((word, i) => word !== words[i])) return StoredGraph.empty();
     const starts = new Int32Array(Math.floor(words.length / (recordWords.layers + 1)));
     let count = 0;
-    for (let at = header.length; at < words.length; ) {
+    for (let at = header.length; at < words.length;) {
       starts[count++] = at;
       at = recordEnd(words, at);
       if (at < 0) return StoredGraph.empty();

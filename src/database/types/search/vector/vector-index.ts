@@ -252,7 +252,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   }
 
   #removeFrom(first: number): void {
-    for (let node = first; node !== 0; ) {
+    for (let node = first; node !== 0;) {
       const next = this.#next(node);
       this.#removeNode(node);
       node = next;

@@ -32,7 +32,7 @@ export class ExpiredChanges {
   /** Takes the next page, and returns the files that have turned out to be expired. */
   add(page: readonly BackupFile[]): ChangesFile[] {
     const files = [...this.#recent, ...page.filter((file) => file.is === 'changes')];
-    for (let isGrowing = true; isGrowing; ) {
+    for (let isGrowing = true; isGrowing;) {
       const marks = new Set(files.filter(this.#isNeeded).map(({ mark }) => mark));
       marks.delete('');
       const starts = files.filter((file) => !this.#isNeeded(file) && marks.has(file.mark));
