@@ -24,7 +24,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 90 }}
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # The tests create network namespaces and run buildah.
       options: --privileged --init
     steps:
@@ -57,7 +57,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, windows-latest, macos-latest]
-        node: [20, 24]
+        node: [26]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -78,6 +78,21 @@ jobs:
       - run: npm test -- --clients
         if: ${{ !cancelled() }}
 
+  oldest:
+    name: Quick tests (Node 20)
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+          cache: npm
+      - run: npm ci
+      - run: npm test
+
   quality:
     name: Lint and coverage
     runs-on: ubuntu-latest
@@ -88,7 +103,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npm run tidy

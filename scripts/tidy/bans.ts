@@ -105,8 +105,8 @@ function raft(source: Source): string[] {
 }
 
 /**
- * Reports APIs that Node 20.0 lacks. The package runs on 20.0, but the compiler accepts these APIs
- * because the type declarations are for the latest Node 20.
+ * Reports APIs that Node 20.0 lacks. A clone starts on 20.0, but the compiler accepts these APIs
+ * because the type declarations are for Node 26.
  */
 function newApis(source: Source): string[] {
   if (!source.path.startsWith('src/') || isTest(source.path)) return [];

@@ -3,15 +3,7 @@
  * kept in a temporary directory and reused by later runs. A failed download is an error.
  */
 import { execFile } from 'node:child_process';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -22,13 +14,8 @@ export interface Installed {
   readonly words: readonly string[];
 }
 
-const manifest = JSON.parse(
-  readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'),
-);
-/** The oldest version that `engines` allows: `>=20` gives 20.0.0. */
-const oldestNode = [...manifest.engines.node.replace('>=', '').split('.'), 0, 0]
-  .slice(0, 3)
-  .join('.');
+/** The oldest version on which a clone must start. */
+const oldestNode = '20.0.0';
 const nodeVersions = {
   [oldestNode]: oldestNode,
   20: '20.20.2',
