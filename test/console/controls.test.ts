@@ -219,6 +219,27 @@ test('a transaction and SELECT outlast a visit to another view', { skip }, async
   assert.equal(await cli(port, 'GET k'), '"v"');
 });
 
+test('a transaction that awaits its reply is not offered again', { skip }, async (t) => {
+  const { port, url } = await startConsole(t);
+  const page = await openConsole(t, url, '#/commands');
+  await enter(page, 'MULTI\nINCR n');
+  await page.getByText('are sent when you enter EXEC').waitFor();
+  const hasRun = new Promise<void>((resolve) => {
+    void page.route('**/api/**', async (route) => {
+      if (!route.request().postData()?.includes('INCR')) return route.continue();
+      // The server runs the transaction, but the page gets no reply.
+      await route.fetch();
+      resolve();
+    });
+  });
+  await enter(page, 'EXEC');
+  await hasRun;
+  for (const name of ['Keys', 'Commands']) await page.getByRole('link', { name }).first().click();
+  await enter(page, 'EXEC');
+  await page.getByRole('log').getByText('EXEC without MULTI').waitFor();
+  assert.equal(await cli(port, 'GET n'), '"1"');
+});
+
 test('Delete spares a key that has replaced the expired one', { skip }, async (t) => {
   const { port, url } = await startConsole(t);
   await cli(port, 'SET lock mine EX 1000');

@@ -47,7 +47,7 @@ const heldMax = requestCommandsMax - 2;
 const state = { user: '', database: 0, count: 0, held: [] as readonly Entered[] };
 
 export function useConnection({ address, user }: Session): Connection {
-  if (state.user !== user) Object.assign(state, { user, database: 0, held: [] });
+  if (state.user !== user) Object.assign(state, { user, database: 0, count: 0, held: [] });
   const [answers, setAnswers] = useState<readonly Answered[]>([]);
   const [held, setHeld] = useState(state.held);
   const hold = (next: readonly Entered[]): void => {
@@ -65,13 +65,17 @@ export function useConnection({ address, user }: Session): Connection {
     if (isHeld) return hold(batch);
     const { database } = state;
     const startMs = performance.now();
+    // A view that is opened before the reply must not offer to send the transaction again.
+    hold([]);
     const replies = await run(
       batch.map((one) => one.words),
       { database, isRedirected: true },
-    );
+    ).catch((reason: unknown) => {
+      // If the request has failed, the transaction is still open.
+      if (state.held.length === 0) hold(batch.slice(0, -1));
+      throw reason;
+    });
     const tookMs = performance.now() - startMs;
-    // If the request has failed, the transaction is still open.
-    hold([]);
     const failure = errorOf(replies[0]);
     if (name === 'SELECT' && failure !== undefined) throw new Error(failure);
     const [ran, results] =
