@@ -16,7 +16,7 @@ export interface Installed {
 
 /** The oldest version on which a clone must start. */
 const oldestNode = '20.0.0';
-const nodeVersions = {
+const nodeVersions: Readonly<Record<string, string>> = {
   [oldestNode]: oldestNode,
   20: '20.20.2',
   22: '22.24.0',
