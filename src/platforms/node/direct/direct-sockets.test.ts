@@ -213,8 +213,12 @@ const program = `
  */
 const loneRequests = `
   import { stat } from 'node:fs';
+  import { createRequire } from 'node:module';
   import { nodePlatform } from '${new URL('../platform.js', import.meta.url).href}';
   import { threadTimes } from '${new URL('lead-time.js', import.meta.url).href}';
+  // The package has its libraries in its bundles. Here they would count as other code.
+  const { cache } = createRequire(import.meta.url);
+  for (const path of Object.keys(cache)) if (path.includes('node_modules')) delete cache[path];
   const { network } = nodePlatform();
   const waits = [
     process.nextTick, queueMicrotask, setImmediate, (go) => setTimeout(go, 2),
