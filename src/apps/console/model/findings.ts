@@ -7,6 +7,7 @@ import type { Info } from '../../../common/replies/info.ts';
 import { bytes, count, counted, micros } from '../../../common/replies/units.ts';
 import { backupFindings } from '../../../tools/doctor/rules/backup-findings.ts';
 import {
+  connectionsOf,
   type Finding,
   healthFindings,
   refusalFindings,
@@ -64,9 +65,9 @@ function limits({ history, info }: Observed): Finding[] {
   if (evicted > 0) {
     found.push({ level: 'warn', text: `Keys are being evicted: ${count(evicted)} per second.` });
   }
-  const clients = info.number('connected_clients');
+  const clients = connectionsOf(info);
   const clientsMax = info.number('maxclients');
-  if (clients > clientsMax * nearly) {
+  if (clients > clientsMax * nearly && clients < clientsMax) {
     const text = `${count(clients)} clients are connected; maxclients is ${count(clientsMax)}.`;
     found.push({ level: 'bad', text, view: 'commands?tab=clients' });
   }

@@ -125,6 +125,18 @@ test('the worst finding comes first', () => {
   );
 });
 
+test('only a primary needs replicas, and replicas count toward maxclients', () => {
+  const textsOf = (fields: string): string[] => {
+    const info = new Info(fields.replaceAll(' ', '\r\n'));
+    return findingsOf({ info, history: new History(), slow: [] }).map(({ text }) => text);
+  };
+  assert.deepEqual(textsOf('role:slave master_link_status:up min_slaves_good_slaves:0'), []);
+  assert.match(textsOf('role:master min_slaves_good_slaves:0')[0], /^Writes are refused/);
+  assert.deepEqual(textsOf('connected_clients:13 connected_slaves:2 maxclients:15'), [
+    'New connections are refused: maxclients is reached.',
+  ]);
+});
+
 test('a Sentinel says which primary does not answer', () => {
   const rows = ['a,status=ok', 'b,status=odown'].map((row, i) => `master${i}:name=${row}`);
   const info = new Info(`sentinel_masters:2\r\n${rows.join('\r\n')}`);

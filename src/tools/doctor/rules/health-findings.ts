@@ -25,11 +25,12 @@ export function refusalFindings(info: Info): Finding[] {
     const view = refusal.startsWith('OOM') ? 'keys?tab=memory' : 'events';
     found.push({ level: 'bad', text: `${what} are refused: ${refusal}.`, view });
   }
-  if (info.text('write_refusal') === '' && info.text('min_slaves_good_slaves') === '0') {
+  const isOtherPrimary = info.text('write_refusal') === '' && info.text('role') === 'master';
+  if (isOtherPrimary && info.text('min_slaves_good_slaves') === '0') {
     const text = 'Writes are refused: no replica counts for min-replicas-to-write.';
     found.push({ level: 'bad', text, view: 'topology' });
   }
-  if (info.number('connected_clients') >= info.number('maxclients')) {
+  if (connectionsOf(info) >= info.number('maxclients')) {
     const text = 'New connections are refused: maxclients is reached.';
     found.push({ level: 'bad', text, view: 'commands?tab=clients' });
   }
@@ -52,6 +53,11 @@ export function refusalFindings(info: Info): Finding[] {
     found.push({ level: 'warn', text: 'Writes are refused while the Raft group imports data.' });
   }
   return found;
+}
+
+/** Replicas count toward `maxclients`, but not toward `connected_clients`. */
+export function connectionsOf(info: Info): number {
+  return info.number('connected_clients') + (info.number('connected_slaves') || 0);
 }
 
 /** Only Starling has these fields. */
