@@ -222,6 +222,14 @@ test('any malformed request gets a response', () => {
   assert.deepEqual(visit.run(), []);
 });
 
+test('a request that arrives twice runs once', () => {
+  const visit = new BrowserSession();
+  visit.logIn();
+  const send = (id: unknown) => visit.ask('/api/commands', { commands: [['INCR', 'n']], id });
+  assert.deepEqual([send(1).status, send(1).status, send('1').status], [200, 409, 400]);
+  assert.deepEqual(send(2).body.replies, [2]);
+});
+
 test('no command runs in database 0 after the opening SELECT of a request fails', () => {
   const visit = new BrowserSession();
   visit.client.ask('ACL', 'SETUSER', 'ann', 'on', '>secret', '+@all', '-select', '~*');

@@ -219,25 +219,48 @@ test('a transaction and SELECT outlast a visit to another view', { skip }, async
   assert.equal(await cli(port, 'GET k'), '"v"');
 });
 
-test('a transaction that awaits its reply is not offered again', { skip }, async (t) => {
+test('a transaction whose reply is lost is not offered again', { skip }, async (t) => {
   const { port, url } = await startConsole(t);
   const page = await openConsole(t, url, '#/commands');
-  await enter(page, 'MULTI\nINCR n');
-  await page.getByText('are sent when you enter EXEC').waitFor();
-  const hasRun = new Promise<void>((resolve) => {
-    void page.route('**/api/**', async (route) => {
-      if (!route.request().postData()?.includes('INCR')) return route.continue();
-      // The server runs the transaction, but the page gets no reply.
-      await route.fetch();
-      resolve();
-    });
+  await page.route('**/api/commands', async (route) => {
+    if (!route.request().postData()?.includes('INCR')) return route.continue();
+    // The browser sends the request again if its connection breaks.
+    await route.fetch();
+    await route.fulfill({ response: await route.fetch() });
   });
-  await enter(page, 'EXEC');
-  await hasRun;
+  await enter(page, 'MULTI\nINCR n\nEXEC');
+  await page.getByText('Check whether the request has taken effect').waitFor();
   for (const name of ['Keys', 'Commands']) await page.getByRole('link', { name }).first().click();
+  await page.getByText('Check whether the request has taken effect').waitFor();
   await enter(page, 'EXEC');
   await page.getByRole('log').getByText('EXEC without MULTI').waitFor();
   assert.equal(await cli(port, 'GET n'), '"1"');
+});
+
+test('a paste that ends during a visit to another view shows its effects', { skip }, async (t) => {
+  const { port, url } = await startConsole(t);
+  const page = await openConsole(t, url, '#/commands');
+  await cli(port, 'CLIENT PAUSE 60000 WRITE');
+  await enter(page, 'SET a 1\nSELECT 5');
+  await page.getByRole('link', { name: 'Topology' }).first().click();
+  await page.getByRole('textbox', { name: 'Command' }).waitFor({ state: 'hidden' });
+  await cli(port, 'CLIENT UNPAUSE');
+  await page.getByRole('link', { name: 'Commands' }).first().click();
+  await page.getByText('db 5').waitFor();
+  assert.equal(await page.getByRole('log').locator('article').count(), 2);
+});
+
+test('a field is not added to a hash that has replaced the expired one', { skip }, async (t) => {
+  const { port, url } = await startConsole(t);
+  await cli(port, 'HSET h owner me');
+  await cli(port, 'EXPIRE h 1000');
+  const page = await openConsole(t, url, '#/keys?key=h');
+  await press(page, 'Add field…');
+  await fill(page, { Field: 'admin', Value: '1' });
+  await page.clock.setFixedTime(Date.now() + 2_000_000);
+  await cli(port, 'PERSIST h');
+  assert.match(await confirm(page, 'Add'), /has run out/);
+  assert.equal(await cli(port, 'HLEN h'), '1');
 });
 
 test('Delete spares a key that has replaced the expired one', { skip }, async (t) => {

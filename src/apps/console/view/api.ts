@@ -24,6 +24,9 @@ export class ApiError extends Error {
   }
 }
 
+/** A request whose commands may have run, although no reply has arrived. */
+export class UnansweredError extends ApiError {}
+
 export interface Session {
   readonly user: string;
   readonly kind: Kind;
@@ -56,16 +59,20 @@ async function ask<Answer>(path: string, body?: unknown, mayLogIn = true): Promi
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
   } catch {
-    throw new ApiError('The server is not responding.');
+    throw new UnansweredError('The server is not responding.');
   }
-  const answer = (await response.json().catch(() => ({}))) as Partial<Record<string, unknown>>;
+  const answer = (await response.json().catch(() => undefined)) as { [name: string]: unknown };
+  // The browser has resent the request, the reply was cut off, or a proxy has given up.
+  if (response.status === 409 || (answer === undefined && (response.ok || response.status > 499))) {
+    throw new UnansweredError('The connection to the server was interrupted.', response.status);
+  }
   if (response.ok) return answer as Answer;
   if (response.status === 401 && path !== 'login') {
     if (mayLogIn && (await logInByToken())) return ask(path, body, false);
     sessionEnded();
   }
-  const text = typeof answer.error === 'string' ? answer.error : `HTTP ${response.status}`;
-  throw new ApiError(text, response.status, Number(answer.retryAfter ?? 0));
+  const text = typeof answer?.error === 'string' ? answer.error : `HTTP ${response.status}`;
+  throw new ApiError(text, response.status, Number(answer?.retryAfter ?? 0));
 }
 
 /** Returns the current session. If the user is not logged in, returns the login requirements. */
@@ -123,8 +130,16 @@ export const requestCommandsMax = commandsMax - 2;
 
 type Send = (commands: string[][], target: CommandTarget) => Promise<readonly Reply[]>;
 
-let send: Send = async (commands, { node, stringBytes }) =>
-  (await ask<{ replies: Reply[] }>('commands', { commands, node, stringBytes })).replies;
+let send: Send = async (commands, { node, stringBytes }) => {
+  const body = { commands, id: Math.random(), node, stringBytes };
+  return (await ask<{ replies: Reply[] }>('commands', body)).replies;
+};
+
+/** For a request that may write: says so if its outcome is unknown. */
+export function withOutcome(reason: unknown): unknown {
+  if (!(reason instanceof UnansweredError)) return reason;
+  return new UnansweredError(`${reason.message} Check whether the request has taken effect.`);
+}
 
 /** Makes the views use a server that is not reached over HTTP, as in the playground. */
 export function sendCommandsWith(other: Send): void {

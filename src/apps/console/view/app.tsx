@@ -13,6 +13,7 @@ import { linkTo, useRoute } from './hooks.ts';
 import { Keys } from './keys.tsx';
 import { MayContext } from './may.ts';
 import { Overview } from './overview.tsx';
+import { Prompt } from './prompt.tsx';
 import { Search } from './search.tsx';
 import { chooseTheme, theme } from './theme.ts';
 import { TopologyView } from './topology.tsx';
@@ -23,11 +24,16 @@ export interface ViewProps {
   readonly query: URLSearchParams;
 }
 
+export interface FramedProps extends ViewProps {
+  /** The frame keeps the prompt, and shows it below the view. */
+  readonly showPrompt: (isShown: boolean) => void;
+}
+
 interface View {
   readonly name: string;
   /** The view is hidden from users who may not run this command. */
   readonly needs?: string;
-  readonly show: ComponentType<ViewProps>;
+  readonly show: ComponentType<FramedProps>;
 }
 
 const views: Readonly<Record<string, View>> = {
@@ -47,6 +53,7 @@ export interface AppProps {
 
 export function App({ left, session }: AppProps): VNode {
   const { query, view, visit } = useRoute();
+  const [hasPrompt, showPrompt] = useState(false);
   const may = useMemo(() => {
     const commands = new Set(session.commands);
     return (command: string) => commands.has(command);
@@ -86,7 +93,8 @@ export function App({ left, session }: AppProps): VNode {
         <User session={session} left={left} />
       </header>
       <main id="main" tabIndex={-1} class={`view-${name}`}>
-        <chosen.show key={visit} session={session} query={query} />
+        <chosen.show key={visit} session={session} query={query} showPrompt={showPrompt} />
+        <Prompt key={`prompt ${session.user}`} session={session} isShown={hasPrompt} />
       </main>
     </MayContext.Provider>
   );

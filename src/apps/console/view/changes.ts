@@ -3,7 +3,7 @@
 import { useRef } from 'preact/hooks';
 import { bytesOf, errorOf, listOf, numberOf, type Reply } from '../../../common/replies/reply.ts';
 import { brokenBasis, type Change, holds, refusalText, scriptOf } from '../model/edits.ts';
-import { ApiError, run, runAll, runOne } from './api.ts';
+import { ApiError, run, runAll, runOne, withOutcome } from './api.ts';
 import type { OpenKey } from './key.tsx';
 import { type May, useMay } from './may.ts';
 
@@ -14,18 +14,19 @@ export interface Editing {
   readonly finish: () => void;
 }
 
-/** After `deadlineMs`, a key of this name may be another one, such as the next holder's lock. */
-export function useEditing(keyed: OpenKey, deadlineMs = Number.POSITIVE_INFINITY): Editing {
+export function useEditing(keyed: OpenKey): Editing {
   const may = useMay();
   const wasTried = useRef(false);
   return {
     async make(change) {
       wasTried.current = true;
-      if (Date.now() > deadlineMs) {
+      if (Date.now() > keyed.deadlineMs) {
         throw new ApiError('The TTL that was shown has run out. Nothing was written.');
       }
       // The dialog may be closed before the reply arrives.
-      return makeChange(keyed, change, may).finally(() => wasTried.current || keyed.changed());
+      return makeChange(keyed, change, may)
+        .catch((reason: unknown) => Promise.reject(withOutcome(reason)))
+        .finally(() => wasTried.current || keyed.changed());
     },
     finish() {
       if (wasTried.current) keyed.changed();

@@ -1,13 +1,13 @@
 /** The Commands view: the prompt, slow log, latency report and client list. */
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { unicodeText } from '../../../common/base/byte-text.ts';
 import { bytesOf, fieldsOf, numberOf } from '../../../common/replies/reply.ts';
 import { promptCommand, shellCommand, shownText } from '../../../common/replies/text.ts';
 import { micros, moment, momentWidth } from '../../../common/replies/units.ts';
 import { isCut, readSlowLog, type SlowCommand } from '../model/slow-log.ts';
 import { runOne, type Session } from './api.ts';
-import type { ViewProps } from './app.tsx';
+import type { FramedProps } from './app.tsx';
 import { Clients } from './clients.tsx';
 import { linkTo, noteInLink, useLoaded } from './hooks.ts';
 import { useMay } from './may.ts';
@@ -24,12 +24,15 @@ import {
   ThisNode,
   Words,
 } from './parts.tsx';
-import { Prompt } from './prompt.tsx';
 import { Table } from './table.tsx';
 
-export function Commands({ query, session }: ViewProps): VNode {
+export function Commands({ query, session, showPrompt }: FramedProps): VNode {
   const may = useMay();
   const [tab, setTab] = useState(query.get('tab') ?? 'prompt');
+  useLayoutEffect(() => {
+    showPrompt(tab === 'prompt');
+    return () => showPrompt(false);
+  }, [tab]);
   const tabs = {
     prompt: 'CLI',
     ...(may('slowlog|get') ? { slow: 'Slow log' } : {}),
@@ -46,7 +49,6 @@ export function Commands({ query, session }: ViewProps): VNode {
         <Tabs label="Commands" tabs={tabs} chosen={tab} choose={choose} />
         {tab !== 'prompt' && <ThisNode session={session} />}
       </div>
-      {tab === 'prompt' && <Prompt session={session} />}
       {tab === 'slow' && <SlowLog session={session} />}
       {tab === 'latency' && <Latency />}
       {tab === 'clients' && <Clients />}

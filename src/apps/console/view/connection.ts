@@ -3,17 +3,16 @@
  * after each request.
  *
  * (1) The page remembers the selected database.
- * (2) A transaction is held here until EXEC or DISCARD, and is then sent in one request. Both
- *     outlive the view, or a command that is entered after a visit to another view would run at
- *     once.
+ * (2) A transaction is held here until EXEC or DISCARD, and is then sent in one request. It stays
+ *     open after a failure only if it cannot have run.
  * (3) Other commands that change the state are refused, because they would have no effect.
  */
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { byteText } from '../../../common/base/byte-text.ts';
 import { splitWords } from '../../../common/base/words.ts';
 import { bytesOf, errorOf, listOf, type Reply } from '../../../common/replies/reply.ts';
 import { withEntry } from '../model/transcript.ts';
-import { requestCommandsMax, run, type Session } from './api.ts';
+import { requestCommandsMax, run, type Session, UnansweredError, withOutcome } from './api.ts';
 
 interface Entered {
   readonly line: string;
@@ -43,11 +42,9 @@ const stateful = /^(?:watch|readonly|asking|client (?:no-evict|no-touch|import-s
 /** Leaves room for EXEC and ASKING. */
 const heldMax = requestCommandsMax - 2;
 
-/** A pasted line must see the effect of the line before it, without waiting for a redraw. */
-const state = { user: '', database: 0, count: 0, held: [] as readonly Entered[] };
-
-export function useConnection({ address, user }: Session): Connection {
-  if (state.user !== user) Object.assign(state, { user, database: 0, count: 0, held: [] });
+export function useConnection({ address }: Session): Connection {
+  // A pasted line must see the effect of the line before it, without waiting for a redraw.
+  const state = useRef({ database: 0, count: 0, held: [] as readonly Entered[] }).current;
   const [answers, setAnswers] = useState<readonly Answered[]>([]);
   const [held, setHeld] = useState(state.held);
   const hold = (next: readonly Entered[]): void => {
@@ -65,15 +62,13 @@ export function useConnection({ address, user }: Session): Connection {
     if (isHeld) return hold(batch);
     const { database } = state;
     const startMs = performance.now();
-    // A view that is opened before the reply must not offer to send the transaction again.
     hold([]);
     const replies = await run(
       batch.map((one) => one.words),
       { database, isRedirected: true },
     ).catch((reason: unknown) => {
-      // If the request has failed, the transaction is still open.
-      if (state.held.length === 0) hold(batch.slice(0, -1));
-      throw reason;
+      if (!(reason instanceof UnansweredError)) hold(batch.slice(0, -1));
+      throw withOutcome(reason);
     });
     const tookMs = performance.now() - startMs;
     const failure = errorOf(replies[0]);

@@ -34,6 +34,8 @@ export interface OpenKey {
   readonly target: CommandTarget;
   readonly type: string;
   readonly size: number;
+  /** After this time, a key of this name may be another one, such as the next holder's lock. */
+  readonly deadlineMs: number;
   /** A new object each time the key is read. Child components reload their data when it changes. */
   readonly revision: object;
   /** Reads the key again. */
@@ -85,6 +87,7 @@ export function KeyPanel(props: KeyPanelProps): VNode {
     target,
     type: value.type,
     size: value.size,
+    deadlineMs: value.deadlineMs,
     revision: value,
     changed() {
       again();
@@ -217,7 +220,7 @@ function KeyActions({ children, close, facts, keyed, renamed }: KeyActionsProps)
   const [asks, setAsks] = useState<'expire' | 'rename' | 'delete'>();
   const may = useMay();
   const { changed, name } = keyed;
-  const { finish, make } = useEditing(keyed, facts.deadlineMs);
+  const { finish, make } = useEditing(keyed);
   const shut = (): void => {
     setAsks(undefined);
     finish();

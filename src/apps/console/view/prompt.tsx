@@ -22,14 +22,26 @@ const historyMax = 200;
 const fieldRowsMax = 6;
 const arrowSteps: Readonly<Record<string, number>> = { ArrowUp: -1, ArrowDown: 1 };
 
-export function Prompt({ session }: { session: Session }): VNode {
+interface PromptProps {
+  readonly session: Session;
+  readonly isShown: boolean;
+}
+
+/** It is hidden, not removed, so that a paste, a transaction and the replies outlast a visit. */
+export function Prompt(props: PromptProps): VNode | null {
+  const wasShown = useRef(false);
+  wasShown.current ||= props.isShown;
+  return wasShown.current ? <OpenPrompt {...props} /> : null;
+}
+
+function OpenPrompt({ isShown, session }: PromptProps): VNode {
   const { answers, database, held, send } = useConnection(session);
   const docs = useLoaded(async () => readDocs(await runOne(['COMMAND', 'DOCS'])), []).value ?? [];
   const end = useRef<HTMLDivElement>(null);
   const isCluster = session.kind === 'cluster';
-  useEffect(() => end.current?.scrollIntoView({ block: 'nearest' }), [answers, held]);
+  useEffect(() => end.current?.scrollIntoView({ block: 'nearest' }), [answers, held, isShown]);
   return (
-    <div class="prompt">
+    <div class="prompt" hidden={!isShown}>
       <div class="answers" role="log" aria-label="Replies">
         {answers.length === 0 && (
           <p class="quiet">

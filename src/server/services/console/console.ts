@@ -266,7 +266,7 @@ export class Console implements HttpRoutes {
 
   #run({ here, request, respond, consoleLogin }: AuthenticatedCall): void {
     const body = (jsonIn(request) ?? {}) as Readonly<Record<string, unknown>>;
-    const { commands, node, stringBytes } = body;
+    const { commands, id, node, stringBytes } = body;
     if (!areCommands(commands)) {
       respond(400, { error: 'Expected {"commands": [["PING"], ...]}, one character per byte' });
       return;
@@ -277,6 +277,14 @@ export class Console implements HttpRoutes {
     }
     if (stringBytes !== undefined && !isLength(stringBytes)) {
       respond(400, { error: 'stringBytes must be a positive integer' });
+      return;
+    }
+    if (id !== undefined && typeof id !== 'number') {
+      respond(400, { error: 'id must be a number' });
+      return;
+    }
+    if (id !== undefined && consoleLogin.isRepeated(id)) {
+      respond(409, { error: 'This request has already been received' });
       return;
     }
     const done = (replies: readonly Json[]): void => respond(200, { replies });

@@ -24,6 +24,7 @@ export interface ConsoleLoginOptions extends OwnClientOptions {
   readonly subject: Subject;
 }
 
+const requestIdsMax = 1024;
 const loginBudget = { bytesMax: 64 * 1024 };
 /** The commands other than SELECT that change how later commands of a connection run. */
 const stateful: ReadonlySet<string> = new Set([
@@ -45,6 +46,7 @@ export class ConsoleLogin {
   readonly #client: OwnClient;
   /** Runs the rest of the current request; see `#clientFor`. */
   #temporary: OwnClient | undefined;
+  readonly #requestIds = new Set<number>();
 
   constructor(host: ConsoleHost, { credentials, subject, ...options }: ConsoleLoginOptions) {
     const { clock } = host.platform;
@@ -82,6 +84,15 @@ export class ConsoleLogin {
     this.lastSeenMs = nowMs;
     const { session } = this;
     if (session !== undefined) session.lastInteractionMs = nowMs;
+  }
+
+  /** Records the ID of a request. Returns true if a recent request had the same. */
+  isRepeated(id: number): boolean {
+    const ids = this.#requestIds;
+    if (ids.has(id)) return true;
+    const [oldest] = ids.add(id);
+    if (ids.size > requestIdsMax) ids.delete(oldest);
+    return false;
   }
 
   /** Returns the full names of all commands that the user may run, ignoring key permissions. */
