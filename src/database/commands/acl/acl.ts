@@ -1,7 +1,6 @@
 /** The ACL command: managing users and permissions, and reading the ACL log. */
 
 import type { ReplyWriter } from '../../../common/resp/reply-writer.ts';
-import type { HeapUse } from '../../../storage/keyspace/heap-use.ts';
 import type { Denied } from '../../engine/acl/acl.ts';
 import { deniedInDryRun } from '../../engine/acl/dry-run.ts';
 import type { Permissions } from '../../engine/acl/permissions.ts';
@@ -84,6 +83,10 @@ const noFile =
 const passwordBits = 256;
 const passwordBitsMax = 4096;
 const logEntries = 10;
+/** ACL LIST, ACL SAVE and CONFIG REWRITE make several copies of all rules. */
+const textShareMax = 1 / 8;
+/** Short rules are exempt, so that a user can always be disabled. */
+const shortRulesBytes = 256;
 
 export function aclFamily(machine: AclMachine): CommandDefinition[] {
   return family(aclRows, {
@@ -153,15 +156,19 @@ function cat({ args, engine, reply }: Context): void {
   replyTexts(reply, names);
 }
 
-function requireRoom(heap: HeapUse, args: Args): void {
-  requireFreeHeap(heap, args.count);
-  requireHeapBytes(heap, args.end(args.count - 1) - args.start(2));
+function requireRoom({ acl, heapUse }: Context['engine'], args: Args): void {
+  const bytes = args.end(args.count - 1) - args.start(2);
+  requireFreeHeap(heapUse, args.count);
+  requireHeapBytes(heapUse, bytes);
+  if (bytes > shortRulesBytes && !acl.users.admitsText(bytes, heapUse.limitBytes * textShareMax)) {
+    fail('ERR ACL rules are limited to 1/8 of the JavaScript heap (raise --max-old-space-size)');
+  }
 }
 
 /** ACL SETUSER username [rule ...] */
 function setUser({ args, engine, reply, session }: Context): void {
   for (let i = 2; i < args.count; i++) args.hide(i);
-  if (!session.repeats) requireRoom(engine.heapUse, args);
+  if (!session.repeats) requireRoom(engine, args);
   const name = args.text(2);
   if (hasSpaces(name)) fail("ERR Usernames can't contain spaces or null characters");
   const user = engine.acl.users.changed(name, args.texts(3));
@@ -209,7 +216,7 @@ function getUser({ args, engine, reply }: Context): void {
 /** ACL SETROLE name [rule ...] */
 function setRole({ args, engine, reply, session }: Context): void {
   for (let i = 2; i < args.count; i++) args.hide(i);
-  if (!session.repeats) requireRoom(engine.heapUse, args);
+  if (!session.repeats) requireRoom(engine, args);
   const name = args.text(2);
   const wrong = engine.acl.users.roles.change(name, args.texts(3));
   if (wrong !== undefined) fail(`ERR ${wrong}`);

@@ -36,6 +36,8 @@ export class Users implements UserHost {
   readonly #users = new Map<string, User>();
   readonly default: User;
   #requiredPassword = '';
+  /** The length of `text` when it was last measured, plus what has been admitted since. */
+  #textBytes = Number.POSITIVE_INFINITY;
 
   constructor(registry: Registry, defaults: UserDefaults) {
     this.newSelector = () => new Selector(registry, defaults.hasAllChannels);
@@ -164,6 +166,16 @@ export class Users implements UserHost {
   get lines(): string[] {
     const roles = this.roles.lines.map((line) => `role ${line}`);
     return [...roles, ...this.all().map(({ name, text }) => `user ${name} ${text}`)];
+  }
+
+  /** Returns true if `text` can grow by `bytes` without exceeding `bytesMax`. */
+  admitsText(bytes: number, bytesMax: number): boolean {
+    if (this.#textBytes + bytes >= bytesMax) {
+      this.#textBytes = this.lines.reduce((sum, { length }) => sum + length, 0);
+    }
+    if (this.#textBytes + bytes > bytesMax) return false;
+    this.#textBytes += bytes;
+    return true;
   }
 
   /** The contents of an ACL file for all roles and users. */
