@@ -158,6 +158,12 @@ test('all values of a SORTABLE JSON field are returned in dialect 3 and with FOR
   }
 });
 
+test('a long JSON path is refused, however it begins', () => {
+  const { ask } = start();
+  for (const path of ['$', 'a', '[0]'].map((first) => first + '.a'.repeat(9000)))
+    assert.match(ask(`FT.CREATE idx ON JSON SCHEMA ${path} AS f TEXT`), /limited to 16 KiB/);
+});
+
 test('an index reads the JSON path $name as $.name', () => {
   const { ask, bulks } = start();
   ask('FT.CREATE idx ON JSON SCHEMA $name AS name TEXT $a.b[*] AS b TAG $.$id AS id TAG');

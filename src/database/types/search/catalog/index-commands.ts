@@ -97,8 +97,10 @@ function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0)
 function checkPaths({ args, engine, session }: Context): void {
   if (session.repeats) return;
   requireFreeHeap(engine.heapUse, args.count);
+  let isInSchema = false;
   for (let i = 2; i < args.count; i++) {
-    if (/^[$.]/.test(args.shown(i, 1))) checkPathLength(args.length(i));
+    if (isInSchema && /[$.[]/.test(args.text(i))) checkPathLength(args.length(i));
+    isInSchema ||= args.is(i, 'schema');
   }
 }
 
