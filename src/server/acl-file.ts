@@ -57,7 +57,10 @@ export class ServerAcl implements AclMachine {
 
   save(): boolean {
     const { config, engine, log, raft, rereadConfiguration } = this.#server();
-    if (!engine.acl.users.admits(rereadConfiguration?.().config.text('requirepass') ?? '')) {
+    const next = rereadConfiguration?.();
+    // CONFIG REWRITE cannot change the command line, so a rotation there must be able to end.
+    const isInFile = passwordLineOf(next?.all ?? [])?.source.kind !== 'arguments';
+    if (isInFile && !engine.acl.users.admits(next?.config.text('requirepass') ?? '')) {
       fail(
         'ERR The server would not start again, because its configuration has another ' +
           'requirepass. Run CONFIG REWRITE or correct that directive, and then ACL SAVE',
@@ -75,6 +78,10 @@ export class ServerAcl implements AclMachine {
 
 function readUsers({ engine }: Runtime, { error, path, text }: AclFileText): AclFile | string {
   return error !== '' ? unreadable(path, error) : engine.acl.users.readFile(fileLines(text), path);
+}
+
+function passwordLineOf(all: readonly Line[]): Line | undefined {
+  return all.findLast(({ name }) => name === 'requirepass');
 }
 
 function unreadable(path: string, why: string): string {
@@ -113,7 +120,7 @@ export function declareUsers(
   config: Config,
   { aclFile, all, lines }: UserSources,
 ): { readonly hasDefault: boolean } | { readonly errors: readonly string[] } {
-  const passwordLine = all.findLast(({ name }) => name === 'requirepass');
+  const passwordLine = passwordLineOf(all);
   const passwordPlace = passwordLine && placeOf(passwordLine);
   if (aclFile !== undefined) {
     if (lines.users.length + lines.roles.length > 0) return { errors: [bothGiven] };

@@ -132,6 +132,14 @@ test('ACL SAVE refuses to write a file that would stop the next start', () => {
   assert.equal(accepted(restarted(node)), 'new-secret');
 });
 
+test('ACL SAVE can end the rotation of a password that is on the command line', () => {
+  const args = ['--requirepass', 'old-secret'];
+  const node = started(`aclfile ${aclFile}\n`, { [aclFile]: written() }, args);
+  node.ask('AUTH', 'old-secret');
+  assert.equal(node.ask('CONFIG', 'SET', 'requirepass', 'new-secret'), 'OK');
+  assert.equal(node.ask('ACL', 'SAVE'), 'OK');
+});
+
 test('a Sentinel keeps its login to its peers when ACL rules replace its own password', () => {
   const node = started('requirepass old-secret\n', {}, ['--sentinel']);
   node.ask('AUTH', 'old-secret');
