@@ -28,6 +28,8 @@ export interface FoundAof {
   readonly isUnused: boolean;
   readonly modifiedMs: number;
   readonly placedMs: number;
+  /** When its directory was created, if that is known. */
+  readonly directoryMs?: number | undefined;
 }
 
 export interface FoundFiles {
@@ -62,7 +64,7 @@ export function chooseFile(
       'file choice: only a valid record decides between files with data',
     );
     assert(
-      appendOnly || !isPutBack(found.rdb, record),
+      appendOnly || off === 'nothing' || !isPutBack(found.rdb, record),
       'file choice: a restored RDB file wins over a disabled AOF',
     );
   }
@@ -159,8 +161,11 @@ function withAofDisabled(found: FoundFiles, off: TurnedOff): FileChoice {
   if (rdb === undefined && off !== 'both' && !isRetired(found, aof)) {
     return { loads: 'aof', because: 'there is no RDB file', isOtherUnique: false };
   }
-  if (off === 'nothing' && relation === 'aof-newer' && record && !isRestored(rdb, record)) {
-    return { loads: 'aof', because: 'it is newer than the RDB file', isOtherUnique: false };
+  if (off === 'nothing' && relation === 'aof-newer' && record) {
+    // If the AOF's directory is also new, the whole data directory has been copied.
+    const isCopy = (aof.directoryMs ?? 0) > (record.rdbChangedMs ?? Number.POSITIVE_INFINITY);
+    if (isCopy || !isRestored(rdb, record))
+      return { loads: 'aof', because: 'it is newer than the RDB file', isOtherUnique: false };
   }
   // Changing `appendonly` to `no` is the usual way to go back to a snapshot.
   return { loads: 'rdb', isOtherUnique: true };

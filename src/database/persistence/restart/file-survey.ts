@@ -63,12 +63,14 @@ export function surveyAof(directory: AofDirectory, manifest: Manifest): FoundAof
     }
     isUnused &&= !(stat instanceof Failure) && hasNoData(disk, path, stat.sizeBytes);
   }
+  const home = disk.statNow(directory.path);
   const increment = lastIncrement(manifest)?.sequence ?? 0;
   return {
     extent: [manifest.base?.sequence ?? 0, increment, bytes],
     isUnused,
     modifiedMs,
     placedMs,
+    directoryMs: home instanceof Failure ? undefined : home.createdMs,
   };
 }
 

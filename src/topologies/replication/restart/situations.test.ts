@@ -182,3 +182,12 @@ function surveyed(contents: string, file: FoundRdb | FoundAof | undefined): Surv
 function statAt(ms: number): FileStat {
   return { kind: 'file', sizeBytes: 9, mode: 0o644, modifiedMs: ms, changedMs: ms, createdMs: ms };
 }
+
+test('without appendonly, a copy of the whole directory loads its newer AOF', () => {
+  const record = parseStateRecord(aofHasGrown);
+  const loads = (directoryMs: number): string => {
+    const found = { rdb: { ...rdb, ...touched }, aof: { ...aof, directoryMs }, record };
+    return chooseFile(found, false, 'nothing').loads;
+  };
+  assert.deepEqual([loads(200), loads(50)], ['aof', 'rdb']);
+});
