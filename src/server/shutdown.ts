@@ -23,6 +23,7 @@ import type { ShutdownKind } from '../topologies/replication/restart/own-record.
 import { requestFailover } from './cluster/shutdown-failover.ts';
 import { onOtherSignals } from './other-signals.ts';
 import type { Server } from './server.ts';
+import { awaitFirstSnapshot } from './services/backup/shutdown-waits.ts';
 
 const signals = ['SIGTERM', 'SIGINT'] as const;
 type ShutdownSignal = (typeof signals)[number];
@@ -226,11 +227,12 @@ export class Shutdown {
     // A full sync that completed now would cancel the final save. The link reconnects after a thaw.
     const { link } = replication;
     if (link?.state !== 'connected' && !engine.isLoading) link?.drop();
-    backups.finish(() => {
+    const save = (): void => {
       // The Raft log has everything that an unfinished snapshot would have had.
       if (snapshots.running === 'raft') snapshots.cancel();
       saving.whenIdle(() => snapshots.whenIdle(() => this.#save(options)));
-    });
+    };
+    awaitFirstSnapshot(this.#server, () => backups.finish(save));
   }
 
   /** Returns false if no shutdown is pending. */

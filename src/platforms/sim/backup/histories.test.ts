@@ -297,6 +297,30 @@ test('a server with save points does so after a crash, but not after a shutdown'
   assert.equal(server.start().ask('GET', 'log'), 'abcd');
 });
 
+test('after a crash, it does not take an empty destination for the loss of its backup', () => {
+  const site = new Site();
+  const server = write(site, site.start(`${recipe} --save 3600 1`), 'a');
+  server.ask('SAVE');
+  write(site, server, 'b').machine.stop();
+  const stored = new Map(site.bucket.files);
+  site.bucket.files.clear();
+  assert.match(server.start().refusal, /is empty, but may have had later writes/);
+  for (const [name, file] of stored) site.bucket.files.set(name, file);
+  assert.equal(server.start().ask('GET', 'log'), 'ab');
+});
+
+for (const args of [recipe, durable]) {
+  test(`a server that stops at once leaves a complete backup (AOF: ${args === durable})`, () => {
+    const site = new Site();
+    write(site, site.start(args), 'a').shutDown();
+    site.start(args).shutDown();
+    const brief = site.start(args);
+    brief.ask('APPEND', 'log', 'b');
+    brief.shutDown();
+    assert.equal(restored(site), 'ab');
+  });
+}
+
 for (const isSaveNewer of [false, true]) {
   test(`another history does not replace its RDB file (saved last: ${isSaveNewer})`, () => {
     const site = new Site();

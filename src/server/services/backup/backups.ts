@@ -25,6 +25,7 @@ import { appliesStream, type BackupHost } from './host.ts';
 import { ListingSchedule } from './listing-schedule.ts';
 import { isMark } from './names.ts';
 import { findLogEnd } from './resumption.ts';
+import { limitUpload } from './shutdown-waits.ts';
 import { Snapshotter } from './snapshotter.ts';
 import { isDirectory } from './stores.ts';
 import { StreamTime } from './stream-time.ts';
@@ -32,11 +33,6 @@ import { sharedDirectory, type Target } from './target.ts';
 
 /** A listing older than this is refreshed before a backup, in case another server has made one. */
 const freshUsMax = 2_000_000;
-/** The maximum time that shutdown waits for unsent changes. */
-const finishMsMax = 10_000;
-/** Shutdown does not wait for a destination that has been silent for this long. */
-const finishSilentMsMax = 5000;
-const finishPollMs = 500;
 /** After this long without a tick between other snapshots, a backup starts right after one. */
 const blockedUsMax = 60_000_000;
 
@@ -47,6 +43,8 @@ export class Backups implements BackupActivity {
   isSole = false;
   /** True if the stored change log was made with the current settings. */
   mayResume = false;
+  /** True while a shutdown waits for a snapshot (shutdown-waits.ts). */
+  isAwaited = false;
   /** Why a sole server's `finish` left changes out of the backup, if it did. */
   unsent: string | undefined;
   readonly snapshotter: Snapshotter;
@@ -442,7 +440,7 @@ export class Backups implements BackupActivity {
       snapshots.running === 'raft' && engine.monotonicUs() - this.#unblockedUs > blockedUsMax;
     if (saving.isRunning || (isBlocked && !isExporting && !isStarved)) return;
     // Writes are paused, for example before a shutdown.
-    if (engine.pause.isActive(nowMs)) return;
+    if (engine.pause.isActive(nowMs) && !this.isAwaited) return;
     if (isContinuous && this.#isListDue(target)) {
       this.#list(target);
       return;
@@ -582,15 +580,11 @@ export class Backups implements BackupActivity {
       if (isOver) return;
       isOver = true;
       if (this.#actsAlone) this.unsent = this.#sender?.whyIncomplete;
-      limit.cancel();
+      cancelLimit();
       this.#server.event(() => this.#stop(done));
     };
     const target = this.#target;
-    const poll = (waitedMs: number): void => {
-      if (waitedMs >= finishMsMax || this.probeSilenceMs() >= finishSilentMsMax) end();
-      else limit = platform.clock.after(finishPollMs, () => poll(waitedMs + finishPollMs));
-    };
-    let limit = platform.clock.after(finishPollMs, () => poll(finishPollMs));
+    const cancelLimit = limitUpload(platform.clock, this, end);
     const isContinuous = this.#server.config.integer('backup-changes-every') > 0;
     const uploadsBuffer = (): boolean =>
       target !== undefined && isContinuous && this.#continuity.finish(target, end);
@@ -602,11 +596,15 @@ export class Backups implements BackupActivity {
       });
       if (!isMore) end();
     };
-    if (this.#actsAlone) {
+    // A file without a snapshot before it would leave a gap, even if it has no changes.
+    const isNew = !this.provenance.isContinued && !appliesStream(this.#server);
+    if (isNew && this.#sender?.hasBase !== true && this.#server.engine.stats.changes === 0)
+      this.#endStream();
+    else if (this.#actsAlone) {
       if (this.#sender?.hasBase === true) this.#continuity.mark();
       if (this.#sender?.hasBase === true && this.#sender.finish(end)) return;
     } else if (this.#sender?.finish(sent) === true || uploadsBuffer()) return;
-    limit.cancel();
+    cancelLimit();
     this.#stop(done);
   }
 

@@ -13,6 +13,7 @@
  *     file and the backup. A file that a shutdown has saved, or that an operator has put there
  *     since, is always loaded.
  * (6) With save points, only the file's own history can overrule it, and only if it is restorable.
+ * (7) If the server has run before, a destination without any backup is probably not mounted.
  */
 
 import { type Done, Failure } from '../../../common/platform/failure.ts';
@@ -98,7 +99,7 @@ function findOwnHistory(server: RestoreHost, done: Found): void {
   const destination = `${splitLocation(location).path}@${backups.provenance.recordedId}`;
   findSources(platform, { ...accessOf(config), identities, destination }, (sources) => {
     if (sources instanceof Failure) {
-      if ([noBackupCode, noHistoryCode].includes(sources.code)) loadOwnFiles(server, done);
+      if ([noBackupCode, noHistoryCode].includes(sources.code)) startWithoutBackup(server, done);
       else refuse(done, sources.message);
       return;
     }
@@ -192,7 +193,7 @@ function findSource(server: RestoreHost, done: Found): void {
   findSources(platform, { ...access, destination }, (sources) => {
     if (sources instanceof Failure) {
       if (sources.code === noBackupCode && own !== undefined && splitLocation(own).ids.length === 0)
-        startEmpty(server, done);
+        startWithoutBackup(server, done);
       else refuse(done, sources.message);
       return;
     }
@@ -230,8 +231,8 @@ function ownBackup(server: RestoreHost): string | Failure | undefined {
   return `${to}/${name || defaultName(server)}${suffix}`;
 }
 
-/** Handles the first start of a deployment, which has no backup; see (2). */
-function startEmpty(server: RestoreHost, done: Found): void {
+/** Handles a server that has no backup, as at the first start of a deployment; see (2) and (7). */
+function startWithoutBackup(server: RestoreHost, done: Found): void {
   const { config, log, platform } = server;
   const destination = config.text('backup-to');
   openStore(platform, destination, accessOf(config)).directories((names) => {
@@ -244,8 +245,14 @@ function startEmpty(server: RestoreHost, done: Found): void {
             (name) => /^raft-[0-9a-f]{12}$|-\d+$/.test(name) && name !== defaultName(server),
           );
     if (names instanceof Failure) refuse(done, `${destination}: ${names.message}`);
-    else if (ownRdbMs(server) > 0) loadOwnFiles(server, done);
-    else if (others.length > 0) {
+    else if (ownRdbMs(server) > 0 && names.length > 0) loadOwnFiles(server, done);
+    else if (ownRdbMs(server) > 0) {
+      refuse(
+        done,
+        `${destination} is empty, but may have had later writes than the RDB file. ` +
+          'Mount it, or run touch on the RDB file to load that',
+      );
+    } else if (others.length > 0) {
       refuse(
         done,
         `${destination} has no backup under this server's default name, but has ${others.join(', ')}. ` +

@@ -9,13 +9,15 @@
  *     data. The new history has a parent only if it has at least half of the parent's keys.
  *     Otherwise a restore has to be told which is meant.
  * (3) A lone primary continues a backup without records only if it has written to that backup. Its
- *     directory could otherwise be a copy.
+ *     directory could otherwise be a copy. That does not replace a backup with later writes.
  */
 import { type Done, Failure } from '../../../../common/platform/failure.ts';
 import { settingsFiles } from '../group-files.ts';
 import type { BackupHost, GroupOrigin } from '../host.ts';
-import type { BackupDirectory } from '../listing.ts';
+import { type BackupDirectory, listSome, nameFrom } from '../listing.ts';
+import { parseName } from '../names.ts';
 import { listOutline } from '../pruning/outline.ts';
+import { isIdle } from '../segment.ts';
 import type { StoredFile } from '../store.ts';
 import { groupOf, type Membership } from './membership.ts';
 import { idDigits, none, type Origin, type Records, streamOf, unrecorded } from './records.ts';
@@ -28,6 +30,8 @@ export interface Question {
   readonly announced: string | undefined;
   /** True if the data is still that of `former`. */
   readonly isUnchanged: boolean;
+  /** When the loaded data files were last written, if they have no record. */
+  readonly filesMs: number | undefined;
 }
 
 type Directory = BackupDirectory & { readonly history: Membership };
@@ -67,12 +71,30 @@ export function lookUpHistory(
         files instanceof Failure ? done(files) : withRecords(files),
       );
     } else if (group !== undefined) done(ofGroup(group, { records, outline, nowMs }));
-    else answer(ofServer(server, question, { records, outline, nowMs, history }));
+    else dated(ofServer(server, question, { records, outline, nowMs, history }));
+  };
+  // See (3).
+  const dated = (origin: Origin): void => {
+    const { filesMs } = question;
+    if (origin.parent !== unrecorded.id || filesMs === undefined || server.replication.isReplica) {
+      answer(origin);
+      return;
+    }
+    // A change file is dated by the end of its interval.
+    const lastMs = filesMs + 1000 * (server.config.integer('backup-changes-every') + 1);
+    listSome({ directory, store }, { after: nameFrom(lastMs) }, (later) => {
+      if (later instanceof Failure) done(later);
+      else answer(later.some(hasChanges) ? { ...origin, seenMs: filesMs } : origin);
+    });
   };
   // A record precedes its server's files, so only a later listing of the records covers them all.
   const withRecords = (outline?: readonly StoredFile[]): void =>
     history.list((unlisted) => (unlisted === undefined ? decide(outline) : done(unlisted)));
   withRecords();
+}
+
+function hasChanges(file: StoredFile): boolean {
+  return parseName(file.name, file.sizeBytes)?.is === 'changes' && !isIdle(file);
 }
 
 interface Listing {

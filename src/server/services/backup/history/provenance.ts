@@ -12,6 +12,7 @@
 import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import { sha256Hex } from '../../../../common/base/sha256.ts';
 import { Failure } from '../../../../common/platform/failure.ts';
+import { surveyAof } from '../../../../database/persistence/restart/file-survey.ts';
 import type { BackupHost } from '../host.ts';
 import type { Question } from './lookup.ts';
 import { type OriginFile, originPath, readOriginFile, writeOriginFile } from './origin-file.ts';
@@ -49,6 +50,7 @@ export class Provenance {
   #isUnchanged = false;
   /** The history that a restore has begun in this run, until its first snapshot. */
   #restored: Origin | undefined;
+  #filesMs: number | undefined;
   #keys: number | undefined;
   #file: OriginFile | undefined;
   #rdb = '';
@@ -80,7 +82,10 @@ export class Provenance {
     this.#file = file;
     this.#beginning = undefined;
     this.isSettled = file !== undefined;
-    if (file === undefined) return;
+    if (file === undefined) {
+      this.#filesMs = this.#lastWriteMs();
+      return;
+    }
     const isSame =
       file.inode === here.inode || (here.created !== '' && file.created === here.created);
     if (file.place === '') this.#beginning = file.origin;
@@ -91,6 +96,14 @@ export class Provenance {
       this.#beginning = { kind: 'copied', parent: file.origin.id, seenMs };
     }
     this.#beginIfOn();
+  }
+
+  #lastWriteMs(): number {
+    const { aof, directory, platform } = this.#server;
+    const manifest = aof.log.directory.read();
+    const log = manifest instanceof Failure ? undefined : surveyAof(aof.log.directory, manifest);
+    const rdb = platform.disk.statNow(directory.rdbPath);
+    return Math.max(log?.modifiedMs ?? 0, rdb instanceof Failure ? 0 : rdb.modifiedMs);
   }
 
   restoring(beginning: Beginning): void {
@@ -205,7 +218,12 @@ export class Provenance {
     if (engine.mode.isRaft ? this.#settledFor === undefined : link && link.state !== 'connected')
       return undefined;
     const former = this.origin && { id: this.origin.id, keys: this.#keys };
-    return { former, announced: this.#announcedId, isUnchanged: this.#isUnchanged };
+    return {
+      former,
+      announced: this.#announcedId,
+      isUnchanged: this.#isUnchanged,
+      filesMs: this.#filesMs,
+    };
   }
 
   /** Changes whenever an answer to an earlier `question` becomes obsolete. */
@@ -231,6 +249,7 @@ export class Provenance {
     this.isSettled = true;
     this.#isUnchanged = false;
     this.#beginning = undefined;
+    this.#filesMs = undefined;
     if (former?.id === origin.id) return false;
     const isFalse =
       this.#began === 'derived' ||
@@ -293,9 +312,8 @@ export class Provenance {
   #rdbStamp(): string {
     const { directory, platform } = this.#server;
     const stat = platform.disk.statNow(directory.rdbPath);
-    return stat instanceof Failure
-      ? ''
-      : `${stat.sizeBytes} ${stat.modifiedMs} ${stat.changedMs ?? 0}`;
+    // A change of the file's owner or mode must not make it look copied in.
+    return stat instanceof Failure ? '' : `${stat.sizeBytes} ${stat.modifiedMs}`;
   }
 
   /** A failure is ignored, because the directory may be read-only; see (1). */
