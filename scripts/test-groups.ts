@@ -111,7 +111,6 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     about: 'The embedded database in Next.js, SvelteKit and Nuxt',
     paths: ['test/frameworks'],
     libraries: 'test/frameworks',
-    node: '24',
   },
   sweep: { about: 'A sample of commands with a million elements', paths: ['test/sweep'] },
   emulation: { about: 'The rules of macOS and Windows, on Linux', paths: ['test/emulation'] },

@@ -12,7 +12,7 @@ import { newDirectory, nodes, packed, project, root, run } from './projects.ts';
 
 const [directory, programs] = await Promise.all([
   packed().then((tarball) => project('embedded', tarball)),
-  nodes([26]),
+  nodes([20, 26]),
 ]);
 const bullmq = join('node_modules', 'bullmq');
 symlinkSync(join(root, bullmq), join(directory, bullmq), 'junction');

@@ -6,16 +6,18 @@ import { delimiter, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { blocksFor, commandsOf, outputPattern } from '../compat/manual/blocks.ts';
+import { installNode } from '../runtimes/installed.ts';
 import { freePort } from '../system/ports.ts';
 import { Client } from '../system/program.ts';
 import { idiomsProgram } from './module-idioms.ts';
 import { repliesProgram } from './module-replies.ts';
 import { typesProgram } from './module-types.ts';
-import { nodes, packed, project, root, run } from './projects.ts';
+import { packed, project, root, run } from './projects.ts';
 
-const [directory, [current, newest]] = await Promise.all([
+const [directory, oldest, newest] = await Promise.all([
   packed().then((tarball) => project('modules', tarball)),
-  nodes([26]),
+  installNode('20'),
+  installNode('26'),
 ]);
 const blocks = blocksFor('test/package/modules.test.ts', 'embedding/modules.md');
 const write = (name: string, text: string): void => writeFileSync(join(directory, name), text);
@@ -64,7 +66,7 @@ test('handlers, nested replies and the typed client have exact types, and earlie
   const emit = ['--declaration', '--emitDeclarationOnly', '--outDir', 'node_modules/.types'];
   const output = await run(
     directory,
-    current,
+    process.execPath,
     tsc,
     ...strict,
     ...emit,
@@ -78,7 +80,7 @@ test('handlers, nested replies and the typed client have exact types, and earlie
 test('modules with npm imports load in every entry point, as TypeScript and compiled', async () => {
   const source = readFileSync(join(directory, 'stock.ts'), 'utf8');
   for (const ending of ['mts', 'cts']) write(`copy.${ending}`, `import 'ioredis';\n${source}`);
-  await run(directory, current, tsc, ...strict, 'copy.mts', 'copy.cts');
+  await run(directory, process.execPath, tsc, ...strict, 'copy.mts', 'copy.cts');
   write(
     'everywhere.mjs',
     `import { Redis } from 'ioredis';
@@ -107,8 +109,8 @@ test('modules with npm imports load in every entry point, as TypeScript and comp
   const late = 'loadModules: a server has already started. Call it in a set-up file\n';
   for (const [node, file] of [
     [newest, './copy.mts'],
-    [current, './copy.mjs'],
-    [current, './copy.cjs'],
+    [oldest, './copy.mjs'],
+    [oldest, './copy.cjs'],
   ]) {
     const output = await run(directory, node, 'everywhere.mjs', file);
     assert.equal(output, '3 SOLDOUT only 5 left\n'.repeat(5) + late, file);
@@ -117,12 +119,9 @@ test('modules with npm imports load in every entry point, as TypeScript and comp
 
 test('a runtime that cannot strip types says to compile the file', async () => {
   const server = 'node_modules/starling/dist/package/bin/starling-server.js';
-  const flags = Reflect.get(process.features, 'typescript')
-    ? ['--no-experimental-strip-types']
-    : [];
   write('typed.ts', 'const count: number = 1;');
   await assert.rejects(
-    run(directory, current, ...flags, server, '--loadmodule', 'typed.ts', '--check-config'),
+    run(directory, oldest, server, '--loadmodule', 'typed.ts', '--check-config'),
     ({ stdout }) => /typed\.ts: .*Compile the file to JavaScript/.test(stdout),
   );
 });

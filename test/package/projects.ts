@@ -59,6 +59,9 @@ export async function packed(): Promise<string> {
 export async function nodes(
   releases: readonly number[] = extent([24], [22, 24]),
 ): Promise<string[]> {
-  const others = releases.map((release) => installNode(`${release}`));
+  const current = Number.parseInt(process.versions.node, 10);
+  const others = releases
+    .filter((release) => release !== current)
+    .map((release) => installNode(`${release}`));
   return [process.execPath, ...(await Promise.all(others))];
 }
