@@ -24,6 +24,21 @@ export function reread({ rereadConfiguration }: Runtime, text?: string): Reread 
   return rereadConfiguration(text);
 }
 
+/** Estimates of the heap that reading a user's line takes, for each line, word and character. */
+const parsedBytes = { line: 3000, word: 500, character: 8 };
+/** A smaller amount always fits, because the heap is never filled completely. */
+const uncheckedBytesMax = 1024 * 1024;
+
+/** Returns true if the heap has room for the second copy of all users that `nextStart` makes. */
+export function hasRoomForUsers({ engine }: Runtime): boolean {
+  let bytes = 0;
+  for (const line of engine.acl.users.lines) {
+    const words = line.split(' ').length;
+    bytes += parsedBytes.line + words * parsedBytes.word + line.length * parsedBytes.character;
+  }
+  return bytes < uncheckedBytesMax || engine.heapUse.hasRoom(bytes);
+}
+
 /** Like `reread`, with the users. Returns the reason if the server would not start. */
 export function nextStart(node: Runtime, text?: string): NextStart | string {
   const read = reread(node, text);

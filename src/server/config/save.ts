@@ -23,6 +23,7 @@ import { raftConflict } from '../raft-mode.ts';
 import type { Runtime } from '../runtime.ts';
 import { isDescriptor } from '../startup-config.ts';
 import {
+  hasRoomForUsers,
   type NextStart,
   nextStart,
   reread,
@@ -42,6 +43,9 @@ export interface SaveOptions {
 export function saveConfiguration(node: Runtime, options: SaveOptions): Failure | undefined {
   const { config, configFile, engine, raft } = node;
   const { disk, sentinelLines } = options;
+  if (!hasRoomForUsers(node)) {
+    return refusal('The JavaScript heap has no room for the users (raise --max-old-space-size)');
+  }
   const old = oldText(disk, configFile);
   if (old instanceof Failure) return old;
   const { all } = reread(node, old);

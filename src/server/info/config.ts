@@ -8,7 +8,12 @@ import { absolutePath } from '../../common/base/paths.ts';
 import { isModuleFile } from '../../common/platform/module-loader.ts';
 import type { InfoField, InfoSection } from '../../database/engine/info/info.ts';
 import { rdbVersions } from '../../database/persistence/rdb/types.ts';
-import { nextStart, unsavedDirectives, unsavedUsers } from '../config/next-start.ts';
+import {
+  hasRoomForUsers,
+  nextStart,
+  unsavedDirectives,
+  unsavedUsers,
+} from '../config/next-start.ts';
 import { requiredVersion } from '../persistence/rdb-format.ts';
 import { SaveSpaceMeter } from '../persistence/save-space.ts';
 import type { Runtime } from '../runtime.ts';
@@ -69,6 +74,7 @@ function staleSentinelLogins({ config, engine }: Runtime): number {
 }
 
 function differences(server: Runtime): InfoField[] {
+  if (!hasRoomForUsers(server)) return [];
   const next = nextStart(server);
   if (typeof next === 'string') return [['config_load_status', 'err']];
   const texts = next.lines.modules

@@ -140,6 +140,19 @@ test('ACL SAVE can end the rotation of a password that is on the command line', 
   assert.equal(node.ask('ACL', 'SAVE'), 'OK');
 });
 
+test('CONFIG REWRITE is refused if the heap has no room for a second copy of the users', () => {
+  const node = started('');
+  const memory = { rssBytes: 0, heapUsedBytes: 0, heapLimitBytes: 2 ** 28 };
+  node.start((platform) => {
+    Object.assign(platform.host, { memory: () => memory });
+    return platform;
+  });
+  node.ask('ACL', 'SETUSER', 'many', ...Array.from({ length: 3000 }, (_, i) => `~k${i}`));
+  assert.equal(node.ask('CONFIG', 'REWRITE'), 'OK');
+  memory.heapUsedBytes = 0.8 * memory.heapLimitBytes;
+  assert.match(String(node.ask('CONFIG', 'REWRITE')), /^-ERR .* no room for the users/);
+});
+
 test('a Sentinel keeps its login to its peers when ACL rules replace its own password', () => {
   const node = started('requirepass old-secret\n', {}, ['--sentinel']);
   node.ask('AUTH', 'old-secret');
