@@ -14,7 +14,7 @@ import { type CommandDoc, candidates, type Hint, hintOf, readDocs } from '../mod
 import { omittedBefore } from '../model/transcript.ts';
 import { runOne, type Session } from './api.ts';
 import { useConnection } from './connection.ts';
-import { textOf, useLoaded } from './hooks.ts';
+import { textOf, useLoaded, useUpdate } from './hooks.ts';
 import { CopyButton, ErrorMessage } from './parts.tsx';
 
 const historyKey = 'lines';
@@ -36,7 +36,9 @@ export function Prompt(props: PromptProps): VNode | null {
 
 function OpenPrompt({ isShown, session }: PromptProps): VNode {
   const { answers, database, held, send } = useConnection(session);
-  const docs = useLoaded(async () => readDocs(await runOne(['COMMAND', 'DOCS'])), []).value ?? [];
+  const loaded = useLoaded(async () => readDocs(await runOne(['COMMAND', 'DOCS'])), []);
+  const docs = loaded.value ?? [];
+  useUpdate(() => isShown && loaded.error !== undefined && loaded.again(), isShown);
   const end = useRef<HTMLDivElement>(null);
   const isCluster = session.kind === 'cluster';
   useEffect(() => end.current?.scrollIntoView({ block: 'nearest' }), [answers, held, isShown]);
