@@ -162,8 +162,8 @@ function withAofDisabled(found: FoundFiles, off: TurnedOff): FileChoice {
     return { loads: 'aof', because: 'there is no RDB file', isOtherUnique: false };
   }
   if (off === 'nothing' && relation === 'aof-newer' && record) {
-    // If the AOF's directory is also new, the whole data directory has been copied.
-    const isCopy = (aof.directoryMs ?? 0) > (record.rdbChangedMs ?? Number.POSITIVE_INFINITY);
+    // If the AOF is older than its directory, the whole data directory has been copied.
+    const isCopy = aof.modifiedMs < (aof.directoryMs ?? 0);
     if (isCopy || !isRestored(rdb, record))
       return { loads: 'aof', because: 'it is newer than the RDB file', isOtherUnique: false };
   }
