@@ -232,7 +232,7 @@ export class Shutdown {
       if (snapshots.running === 'raft') snapshots.cancel();
       saving.whenIdle(() => snapshots.whenIdle(() => this.#save(options)));
     };
-    awaitFirstSnapshot(this.#server, () => backups.finish(save));
+    awaitFirstSnapshot(this.#server, (waitedMs) => backups.finish(save, waitedMs));
   }
 
   /** Returns false if no shutdown is pending. */

@@ -304,7 +304,7 @@ test('after a crash, it does not take an empty destination for the loss of its b
   write(site, server, 'b').machine.stop();
   const stored = new Map(site.bucket.files);
   site.bucket.files.clear();
-  assert.match(server.start().refusal, /is empty, but may have had later writes/);
+  assert.match(server.start().refusal, /lacks this server's backup, which may be newer/);
   for (const [name, file] of stored) site.bucket.files.set(name, file);
   assert.equal(server.start().ask('GET', 'log'), 'ab');
 });

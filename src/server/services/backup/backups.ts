@@ -572,7 +572,7 @@ export class Backups implements BackupActivity {
   }
 
   /** Called at shutdown when writes have stopped. Uploads remaining changes, then calls `done`. */
-  finish(done: () => void): void {
+  finish(done: () => void, earlierMs = 0): void {
     const { platform, snapshots } = this.#server;
     if (snapshots.running === 'backup') snapshots.cancel();
     let isOver = false;
@@ -584,7 +584,8 @@ export class Backups implements BackupActivity {
       this.#server.event(() => this.#stop(done));
     };
     const target = this.#target;
-    const cancelLimit = limitUpload(platform.clock, this, end);
+    const silenceMs = (): number => this.probeSilenceMs();
+    const cancelLimit = limitUpload(platform.clock, { earlierMs, silenceMs }, end);
     const isContinuous = this.#server.config.integer('backup-changes-every') > 0;
     const uploadsBuffer = (): boolean =>
       target !== undefined && isContinuous && this.#continuity.finish(target, end);

@@ -13,7 +13,7 @@
  *     file and the backup. A file that a shutdown has saved, or that an operator has put there
  *     since, is always loaded.
  * (6) With save points, only the file's own history can overrule it, and only if it is restorable.
- * (7) If the server has run before, a destination without any backup is probably not mounted.
+ * (7) If the server has run before, a destination without its backup is probably not mounted.
  */
 
 import { type Done, Failure } from '../../../common/platform/failure.ts';
@@ -244,13 +244,14 @@ function startWithoutBackup(server: RestoreHost, done: Found): void {
         : names.filter(
             (name) => /^raft-[0-9a-f]{12}$|-\d+$/.test(name) && name !== defaultName(server),
           );
+    const isOwn = (name: string): boolean => ['', name].includes(config.text('backup-name'));
     if (names instanceof Failure) refuse(done, `${destination}: ${names.message}`);
-    else if (ownRdbMs(server) > 0 && names.length > 0) loadOwnFiles(server, done);
+    else if (ownRdbMs(server) > 0 && names.some(isOwn)) loadOwnFiles(server, done);
     else if (ownRdbMs(server) > 0) {
       refuse(
         done,
-        `${destination} is empty, but may have had later writes than the RDB file. ` +
-          'Mount it, or run touch on the RDB file to load that',
+        `${destination} lacks this server's backup, which may be newer than the RDB file. ` +
+          'Mount the destination, or run touch on the RDB file to load that',
       );
     } else if (others.length > 0) {
       refuse(

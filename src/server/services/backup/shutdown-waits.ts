@@ -8,7 +8,7 @@ import type { Snapshotter } from './snapshotter.ts';
 /** The final save follows, and a container is usually killed after 10 seconds. */
 const snapshotMsMax = 5000;
 const snapshotPollMs = 10;
-/** The maximum time that shutdown waits for unsent changes. */
+/** The maximum for the snapshot and the unsent changes together. */
 const finishMsMax = 10_000;
 /** Shutdown does not wait for a destination that has been silent for this long. */
 const finishSilentMsMax = 5000;
@@ -31,20 +31,25 @@ type Host = BackupHost & { readonly backups: Awaited };
  * Lets a primary store the first snapshot of its run, without which a restore may be unable to
  * reach the writes of that run. Must be called in a server event, after writes have stopped.
  */
-export function awaitFirstSnapshot(server: Host, done: () => void, waitedMs = 0): void {
-  const { backups, log, platform } = server;
+export function awaitFirstSnapshot(
+  server: Host,
+  done: (waitedMs: number) => void,
+  startUs = server.engine.monotonicUs(),
+): void {
+  const { backups, engine, log, platform } = server;
+  const waitedMs = (engine.monotonicUs() - startUs) / 1000;
   const isLacking = lacksSnapshot(server);
   backups.isAwaited =
     isLacking && waitedMs < snapshotMsMax && backups.snapshotter.error === undefined;
   if (backups.isAwaited) {
     backups.tick();
-    const again = (): void => awaitFirstSnapshot(server, done, waitedMs + snapshotPollMs);
+    const again = (): void => awaitFirstSnapshot(server, done, startUs);
     platform.clock.after(snapshotPollMs, () => server.event(again));
     return;
   }
   if (isLacking)
     log.write('warning', 'The backup has no snapshot of this run, and may lack writes');
-  done();
+  done(waitedMs);
 }
 
 function lacksSnapshot({ backups, config, engine, replication }: Host): boolean {
@@ -62,13 +67,13 @@ function lacksSnapshot({ backups, config, engine, replication }: Host): boolean 
  */
 export function limitUpload(
   clock: Clock,
-  backups: { probeSilenceMs(): number },
+  { earlierMs, silenceMs }: { readonly earlierMs: number; readonly silenceMs: () => number },
   end: () => void,
 ): () => void {
   const poll = (waitedMs: number): void => {
-    if (waitedMs >= finishMsMax || backups.probeSilenceMs() >= finishSilentMsMax) end();
+    if (waitedMs >= finishMsMax || silenceMs() >= finishSilentMsMax) end();
     else limit = clock.after(finishPollMs, () => poll(waitedMs + finishPollMs));
   };
-  let limit = clock.after(finishPollMs, () => poll(finishPollMs));
+  let limit = clock.after(finishPollMs, () => poll(earlierMs + finishPollMs));
   return () => limit.cancel();
 }

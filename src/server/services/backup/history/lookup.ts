@@ -84,7 +84,12 @@ export function lookUpHistory(
     const lastMs = filesMs + 1000 * (server.config.integer('backup-changes-every') + 1);
     listSome({ directory, store }, { after: nameFrom(lastMs) }, (later) => {
       if (later instanceof Failure) done(later);
-      else answer(later.some(hasChanges) ? { ...origin, seenMs: filesMs } : origin);
+      else
+        answer(
+          later.some((file) => hasOtherData(file, keysOf(server)))
+            ? { ...origin, seenMs: filesMs }
+            : origin,
+        );
     });
   };
   // A record precedes its server's files, so only a later listing of the records covers them all.
@@ -93,8 +98,14 @@ export function lookUpHistory(
   withRecords();
 }
 
-function hasChanges(file: StoredFile): boolean {
-  return parseName(file.name, file.sizeBytes)?.is === 'changes' && !isIdle(file);
+/** An idle server also stores snapshots, so only their key counts are evidence. */
+function hasOtherData(stored: StoredFile, keys: number): boolean {
+  const file = parseName(stored.name, stored.sizeBytes);
+  return file?.is === 'snapshot' ? file.keys !== keys : file?.is === 'changes' && !isIdle(stored);
+}
+
+function keysOf({ engine }: BackupHost): number {
+  return engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
 }
 
 interface Listing {
@@ -133,11 +144,11 @@ function ofServer(
   listing: Listing & Pick<Directory, 'history'>,
 ): Origin {
   const { history, nowMs, outline, records } = listing;
-  const { engine, replication } = server;
+  const { replication } = server;
   const group = groupOf(server);
   const stored = new HistoryTree(records).add(outline).stored;
   const related = stored.filter(({ shard = group }) => shard === group);
-  const keys = engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
+  const keys = keysOf(server);
   const latest = related.sort((a, b) => a.lastMs - b.lastMs).at(-1);
   const parent = related.find(({ id }) => id === former?.id) ?? latest;
   const formerKeys = parent?.id === former?.id ? former?.keys : undefined;

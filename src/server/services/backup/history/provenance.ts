@@ -312,8 +312,12 @@ export class Provenance {
   #rdbStamp(): string {
     const { directory, platform } = this.#server;
     const stat = platform.disk.statNow(directory.rdbPath);
-    // A change of the file's owner or mode must not make it look copied in.
-    return stat instanceof Failure ? '' : `${stat.sizeBytes} ${stat.modifiedMs}`;
+    if (stat instanceof Failure) return '';
+    // A change of owner or mode must not make the file look copied in. A system without creation
+    // times reports the change time instead, which shows in the times of the directory.
+    const home = platform.disk.statNow(directory.path);
+    const isDated = !(home instanceof Failure) && home.createdMs !== home.changedMs;
+    return `${stat.sizeBytes} ${stat.modifiedMs} ${(isDated && stat.createdMs) || 0}`;
   }
 
   /** A failure is ignored, because the directory may be read-only; see (1). */
