@@ -162,9 +162,11 @@ function withAofDisabled(found: FoundFiles, off: TurnedOff): FileChoice {
     return { loads: 'aof', because: 'there is no RDB file', isOtherUnique: false };
   }
   if (off === 'nothing' && relation === 'aof-newer' && record) {
-    // If the AOF is older than its directory, the whole data directory has been copied.
+    // If the AOF is older than its directory, the whole data directory has been copied. If it has
+    // been written since the RDB file arrived, a server has already preferred it.
     const isCopy = aof.modifiedMs < (aof.directoryMs ?? 0);
-    if (isCopy || !isRestored(rdb, record))
+    const hasGoneOn = isPutBack(rdb, record) && aof.modifiedMs > (rdb?.placedMs ?? 0);
+    if (isCopy || hasGoneOn || !isRestored(rdb, record))
       return { loads: 'aof', because: 'it is newer than the RDB file', isOtherUnique: false };
   }
   // Changing `appendonly` to `no` is the usual way to go back to a snapshot.

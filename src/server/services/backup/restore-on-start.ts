@@ -244,9 +244,9 @@ function startWithoutBackup(server: RestoreHost, done: Found): void {
         : names.filter(
             (name) => /^raft-[0-9a-f]{12}$|-\d+$/.test(name) && name !== defaultName(server),
           );
-    const isOwn = (name: string): boolean => ['', name].includes(config.text('backup-name'));
+    const ownName = config.text('backup-name') || defaultName(server);
     if (names instanceof Failure) refuse(done, `${destination}: ${names.message}`);
-    else if (ownRdbMs(server) > 0 && names.some(isOwn)) loadOwnFiles(server, done);
+    else if (ownRdbMs(server) > 0 && names.includes(ownName)) loadOwnFiles(server, done);
     else if (ownRdbMs(server) > 0) {
       refuse(
         done,

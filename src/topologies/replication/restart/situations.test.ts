@@ -185,9 +185,10 @@ function statAt(ms: number): FileStat {
 
 test('without appendonly, a copy of the whole directory loads its newer AOF', () => {
   const record = parseStateRecord(aofHasGrown);
-  const loads = (directoryMs: number): string => {
-    const found = { rdb: { ...rdb, ...touched }, aof: { ...aof, directoryMs }, record };
+  const loads = (directoryMs: number, modifiedMs = 100): string => {
+    const log = { ...aof, directoryMs, modifiedMs };
+    const found = { rdb: { ...rdb, ...touched }, aof: log, record };
     return chooseFile(found, false, 'nothing').loads;
   };
-  assert.deepEqual([loads(200), loads(50)], ['aof', 'rdb']);
+  assert.deepEqual([loads(200), loads(200, 300), loads(50)], ['aof', 'aof', 'rdb']);
 });

@@ -135,7 +135,11 @@ export class Provenance {
   /** Returns true if the RDB file is one that an earlier run loaded or wrote, and remembers it. */
   hadRdb(): boolean {
     const stamp = this.#rdbStamp();
-    if (stamp === readOriginFile(this.#server.platform.disk, this.#path)?.rdb) this.#rdb = stamp;
+    const file = readOriginFile(this.#server.platform.disk, this.#path);
+    // In a copy of the whole directory, every file has a new creation time.
+    const fields = file?.created === this.#place().created ? 3 : 2;
+    const part = (text = ''): string => text.split(' ', fields).join();
+    if (part(stamp) === part(file?.rdb)) this.#rdb = stamp;
     return stamp !== '' && stamp === this.#rdb;
   }
 
