@@ -136,9 +136,12 @@ export class Provenance {
   hadRdb(): boolean {
     const stamp = this.#rdbStamp();
     const file = readOriginFile(this.#server.platform.disk, this.#path);
-    // In a copy of the whole directory, every file has a new creation time.
-    const fields = file?.created === this.#place().created ? 3 : 2;
-    const part = (text = ''): string => text.split(' ', fields).join();
+    // In a copy of the whole directory, files have new creation times, and tar keeps only seconds.
+    const isCopy = file?.created !== this.#place().created;
+    const part = (text = ''): string => {
+      const [size, modifiedMs] = text.split(' ');
+      return isCopy ? `${size} ${Math.floor(Number(modifiedMs) / 1000)}` : text;
+    };
     if (part(stamp) === part(file?.rdb)) this.#rdb = stamp;
     return stamp !== '' && stamp === this.#rdb;
   }
