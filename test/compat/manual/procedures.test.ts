@@ -66,11 +66,13 @@ const scenarios: Record<string, (site: Machines) => Promise<void>> = {
     await interruptReplica(site);
     await site.follow('runbooks/resyncing-replica.md', 'Check');
     assert.equal(await fullSyncs(), before);
+    await commonFaults(site, [1]);
     await site.run(site.all, destroy);
     await site.run(site.all, 'systemctl start starling@server');
     await site.until([1], 'starling-cli -e SET k 1');
     await site.follow('runbooks/deleted-data.md', 'Erased disks');
-    await commonFaults(site, [1]);
+    const restore = "starling-backup restore /mnt/backups --into redis://10.0.0.1 --match '*'";
+    await site.until([1], `${restore} 2>&1 | grep 'holds 2 histories'`);
   },
 
   async 'a cluster fails over, and recovers from a lost shard and a deletion'(site) {
