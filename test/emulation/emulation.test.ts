@@ -33,7 +33,6 @@ const probes = {
   windows: [
     ['EPERM', "fs.ftruncateSync(fs.openSync('a', 'a'))"],
     ['EPERM', "fs.openSync('a', 'w'); fs.openSync('b', 'w'); fs.renameSync('a', 'b')"],
-    ['EPERM', "fs.openSync('a', 'w'); fs.unlinkSync('a'); fs.openSync('a', 'w')"],
   ],
 };
 

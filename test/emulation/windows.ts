@@ -13,7 +13,7 @@ import { includeThreads } from './threads.ts';
 import { emulateTunneling } from './tunneling.ts';
 
 const { O_APPEND, O_RDWR, O_WRONLY } = fs.constants;
-const { existsSync, readdirSync, readFileSync, readlinkSync } = fs;
+const { readdirSync, readFileSync, readlinkSync } = fs;
 
 function hasFlag(number: number, mask: number): boolean {
   const flags = /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${number}`, 'utf8'));
@@ -55,12 +55,6 @@ for (const name of ['fsync', 'fdatasync']) {
 // fs__rename calls MoveFileExW. It replaces no open file, and moves no directory that has one.
 refuse('rename', 'EPERM', (from: fs.PathLike, to: fs.PathLike) =>
   openFiles().some((path) => path === absolute(to) || path.startsWith(`${absolute(from)}/`)),
-);
-
-// Before libuv 1.49, fs__unlink only marks an open file. Its name stays taken until it is closed.
-refuseNames(
-  'EPERM',
-  (path) => !existsSync(path) && openFiles().includes(`${absolute(path)} (deleted)`),
 );
 
 // ERROR_INVALID_NAME. A colon would name an alternate data stream.
