@@ -64,7 +64,7 @@ export function chooseFile(
       'file choice: only a valid record decides between files with data',
     );
     assert(
-      appendOnly || off === 'nothing' || !isPutBack(found.rdb, record),
+      appendOnly || !isPutBack(found.rdb, record) || (off === 'nothing' && isCopied(found, record)),
       'file choice: a restored RDB file wins over a disabled AOF',
     );
   }
@@ -106,6 +106,16 @@ function isPutBack(file: FoundRdb | FoundAof | undefined, { rdbChangedMs }: Stat
 function isRestored(older: FoundRdb | FoundAof | undefined, record: StateRecord): boolean {
   const { markedMs = older?.modifiedMs } = record;
   return isPutBack(older, record) || older?.modifiedMs !== markedMs;
+}
+
+/**
+ * True if the RDB file is new only because the whole directory was copied. The AOF is then older
+ * than its own directory, or has been written since the RDB file arrived.
+ */
+function isCopied({ aof, rdb }: FoundFiles, record: StateRecord): boolean {
+  if (aof === undefined) return false;
+  if (aof.modifiedMs < (aof.directoryMs ?? 0)) return true;
+  return isPutBack(rdb, record) && aof.modifiedMs > (rdb?.placedMs ?? 0);
 }
 
 /** Returns how the files relate now: the recorded relation, and what the AOF has gained since. */
@@ -161,13 +171,9 @@ function withAofDisabled(found: FoundFiles, off: TurnedOff): FileChoice {
   if (rdb === undefined && off !== 'both' && !isRetired(found, aof)) {
     return { loads: 'aof', because: 'there is no RDB file', isOtherUnique: false };
   }
-  if (off === 'nothing' && relation === 'aof-newer' && record) {
-    // If the AOF is older than its directory, the whole data directory has been copied. If it has
-    // been written since the RDB file arrived, a server has already preferred it.
-    const isCopy = aof.modifiedMs < (aof.directoryMs ?? 0);
-    const hasGoneOn = isPutBack(rdb, record) && aof.modifiedMs > (rdb?.placedMs ?? 0);
-    if (isCopy || hasGoneOn || !isRestored(rdb, record))
-      return { loads: 'aof', because: 'it is newer than the RDB file', isOtherUnique: false };
+  const isRdbChosen = !record || (isRestored(rdb, record) && !isCopied(found, record));
+  if (off === 'nothing' && relation === 'aof-newer' && !isRdbChosen) {
+    return { loads: 'aof', because: 'it is newer than the RDB file', isOtherUnique: false };
   }
   // Changing `appendonly` to `no` is the usual way to go back to a snapshot.
   return { loads: 'rdb', isOtherUnique: true };
