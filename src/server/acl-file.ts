@@ -3,6 +3,7 @@
 import { fileLines } from '../common/base/byte-text.ts';
 import type { Disk } from '../common/platform/disk.ts';
 import type { AclMachine } from '../database/commands/acl/acl.ts';
+import { ruleBytes } from '../database/engine/acl/rule-bytes.ts';
 import {
   type AclFile,
   defaultName,
@@ -18,6 +19,7 @@ import {
 } from '../database/engine/config/config-file.ts';
 import type { Context } from '../database/engine/context.ts';
 import { fail } from '../database/engine/reply-error.ts';
+import type { HeapUse } from '../storage/keyspace/heap-use.ts';
 import { type AclFileText, ownAclFile } from '../topologies/raft/clients/acl-files.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -77,7 +79,7 @@ export class ServerAcl implements AclMachine {
 }
 
 function readUsers({ engine }: Runtime, { error, path, text }: AclFileText): AclFile | string {
-  return error !== '' ? unreadable(path, error) : engine.acl.users.readFile(fileLines(text), path);
+  return error !== '' ? unreadable(path, error) : engine.acl.readFile(fileLines(text), path);
 }
 
 function passwordLineOf(all: readonly Line[]): Line | undefined {
@@ -94,10 +96,19 @@ interface UserSources {
   readonly aclFile: FileText | undefined;
 }
 
+export const aclFileTooLarge =
+  'the ACL file does not fit in the JavaScript heap (raise --max-old-space-size)';
+
+export function fitsInHeap(heap: HeapUse, aclFile: FileText | undefined): boolean {
+  return aclFile === undefined || !('text' in aclFile) || heap.admits(ruleBytes(aclFile.text));
+}
+
 /** Loads the configured roles and users. Returns false if the server must not start. */
 export function loadUsers({ config, engine, log }: Runtime, sources: UserSources): boolean {
   const { users } = engine.acl;
-  const declared = declareUsers(users, config, sources);
+  const declared = fitsInHeap(engine.heapUse, sources.aclFile)
+    ? declareUsers(users, config, sources)
+    : { errors: [`Aborting Redis startup because of ACL errors: ${aclFileTooLarge}`] };
   if ('errors' in declared) {
     for (const error of declared.errors) log.write('warning', error);
     return false;

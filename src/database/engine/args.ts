@@ -39,6 +39,8 @@ export class Args {
   bytes: Uint8Array = new Uint8Array(0);
   bounds: Int32Array = new Int32Array(0);
   count = 0;
+  /** Throws if the heap has no room for all arguments as strings. */
+  requireRoom = (): void => {};
   /** Indexes of the arguments to redact. */
   #secrets: Set<number> | undefined;
 
@@ -127,6 +129,7 @@ export class Args {
 
   /** Returns the arguments from index `first` onward as strings. */
   texts(first: number): string[] {
+    this.requireRoom();
     const texts: string[] = [];
     for (let i = first; i < this.count; i++) texts.push(this.text(i));
     return texts;

@@ -14,7 +14,7 @@ import type { Args } from './args.ts';
 import type { WaitOptions } from './blocking.ts';
 import type { Command } from './command.ts';
 import type { Engine } from './engine.ts';
-import { requireHeap } from './large-requests/heap-guard.ts';
+import { requireHeap, requireHeapForText } from './large-requests/heap-guard.ts';
 import { fail, replyErrors } from './reply-error.ts';
 import type { Session } from './session.ts';
 
@@ -31,6 +31,7 @@ export class Context {
     this.engine = engine;
     this.keyspace = engine.keyspace;
     this.args = args;
+    args.requireRoom = () => requireHeapForText(this);
   }
 
   /** Unix milliseconds, frozen while a command runs. */
@@ -138,6 +139,7 @@ export class Context {
   block(options: WaitOptions & { readonly denied: 'nullArray' | 'null' }): void {
     const { args, command, engine, reply, session } = this;
     if (!session.deniesBlocking) {
+      args.requireRoom();
       requireHeap(engine.heapUse, options.lastKey - options.firstKey + 1);
       engine.wait(session, command, args, options);
     } else if (options.denied === 'null') reply.nullBulk();

@@ -184,6 +184,7 @@ export class Engine implements KeyspaceListener {
     this.clientTime = new ClientTime(this);
     this.freeing = new Freeing(this);
     this.reads = new LongReads(this);
+    this.heapUse.definitions.set('auxiliary', () => this.keyspace.auxiliary.definedBytes);
     this.acl = new Acl(options.registry, options.config, this.heapUse);
     this.#silence.guard = { allows: () => false };
     this.stats = new Stats(options.registry.idCount);

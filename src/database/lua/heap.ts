@@ -66,6 +66,8 @@ export class Heap {
   /** The remaining allowance. The initial value is enough for the libraries. */
   #remaining = initialAllowanceBytes;
   #allocated = 0;
+  /** `reserved` plus `#remaining`, so that `reserve` needs no second counter. */
+  #granted = initialAllowanceBytes;
   #lastAddress = 0;
   readonly #allowance: Allowance;
 
@@ -76,6 +78,11 @@ export class Heap {
   /** The total number of bytes allocated so far, including those that have since been freed. */
   get allocated(): number {
     return this.#allocated;
+  }
+
+  /** Like `allocated`, with working memory such as syntax trees. */
+  get reserved(): number {
+    return this.#granted - this.#remaining;
   }
 
   /** Counts bytes that are about to be allocated. Stops the script if there is no room. */
@@ -124,7 +131,9 @@ export class Heap {
 
   #refill(bytes: number): void {
     const allowance = this.#allowance(bytes);
-    this.#remaining = Math.max(0, allowance - bytes);
+    const remaining = Math.max(0, allowance - bytes);
+    this.#granted += remaining - this.#remaining;
+    this.#remaining = remaining;
     if (allowance < bytes) throw new Stop('memory');
   }
 }

@@ -8,8 +8,8 @@
  * replace one that is idle. Otherwise, scripts that are called in rotation would all lose their
  * code just before they need it.
  *
- * The share is compared with an estimate, which dense code can exceed several times over. The
- * frequent scripts therefore also lose their code when the heap is measured and found to be full.
+ * The share is compared with an estimate, which dense code can exceed several times over. Scripts
+ * therefore also lose their code when the heap is measured and found to be full.
  *
  * (1) A script has code if and only if it is in one of the two queues.
  */
@@ -54,10 +54,11 @@ export class CompiledScripts {
     script.main = undefined;
   }
 
-  /** Frees the code of all but the recent scripts. Returns false if there is none. */
-  dropFrequent(): boolean {
-    if (this.#frequent.size === 0) return false;
-    for (const script of this.#frequent) this.remove(script);
+  /** Frees the code of the frequent scripts, or else of the recent. False if there is none. */
+  drop(): boolean {
+    const scripts = this.#frequent.size > 0 ? this.#frequent : this.#recent;
+    if (scripts.size === 0) return false;
+    for (const script of scripts) this.remove(script);
     return true;
   }
 

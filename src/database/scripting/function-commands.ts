@@ -6,6 +6,7 @@ import type { ReplyWriter } from '../../common/resp/reply-writer.ts';
 import { type CommandDefinition, family, type Handler } from '../engine/command.ts';
 import { untilNul } from '../engine/config/c-text.ts';
 import type { Context } from '../engine/context.ts';
+import { requireDefinitionRoom } from '../engine/large-requests/heap-guard.ts';
 import { fail } from '../engine/reply-error.ts';
 import { functionHelp } from './function-help.ts';
 import { type FunctionLibrary, type LibraryFunction, readMetadata } from './function-library.ts';
@@ -105,7 +106,9 @@ function load(ctx: Context, runner: FunctionRunner): void {
   if (!replaces && runner.functions.libraries.has(name)) {
     fail(`ERR Library '${name}' already exists`);
   }
-  runner.functions.add(runner.compile(code, session.isPrimary));
+  const library = runner.compile(code, session.isPrimary);
+  requireDefinitionRoom(ctx, runner.functions.growth([library]));
+  runner.functions.add(library);
   ctx.dirty(1);
   reply.bulkText(name);
 }
@@ -123,6 +126,12 @@ function restore(ctx: Context, runner: FunctionRunner, codec: LibraryCodec): voi
     if (restored.libraries.has(library.name)) fail(`ERR Library '${library.name}' already exists`);
     restored.add(library);
   }
+  const { functions } = runner;
+  const libraries = restored.libraries.values();
+  requireDefinitionRoom(
+    ctx,
+    policy === 'flush' ? restored.heapBytes - functions.heapBytes : functions.growth(libraries),
+  );
   if (policy === 'flush') runner.functions = restored;
   else runner.functions.join(restored, policy === 'replace');
   const portable = codec.portable(args.bytes, args.start(2), args.end(2));

@@ -26,10 +26,14 @@ import { argumentsOf } from './scripts.ts';
 
 type FunctionRunnerEngine = Pick<
   Engine,
-  'cluster' | 'memoryLimit' | 'role' | 'stopwatch' | 'writeRefusal'
+  'cluster' | 'heapUse' | 'memoryLimit' | 'role' | 'stopwatch' | 'writeRefusal'
 >;
 
 const chunkName = '@user_function';
+/** The heap that an empty library takes, with the code of its top level. */
+const libraryBytes = 4096;
+/** The text, the names and literals in the syntax tree, and the copy that is saved. */
+const textCopies = 3;
 /** Time limit for loading a library. */
 const loadUsMax = 500_000;
 /**
@@ -55,6 +59,7 @@ export class FunctionRunner {
   constructor(engine: FunctionRunnerEngine, runner: ScriptRunner) {
     this.#engine = engine;
     this.#runner = runner;
+    engine.heapUse.definitions.set('functions', () => this.functions.heapBytes);
   }
 
   /** The source code of all libraries, for persistence and replication. */
@@ -113,13 +118,17 @@ export class FunctionRunner {
     // Clients load their library again on each connection. Its code keeps no state.
     const known = this.functions.libraries.get(name);
     let main: LuaFunction;
+    const reservedBefore = lua.heap.reserved;
     try {
+      lua.heap.reserve(textCopies * code.length);
       main = known?.code === code ? known.main : lua.compileScript(body, chunkName, script, env);
     } catch (error) {
       if (!(error instanceof LuaError)) rethrowAsReply(error);
       return fail(`ERR Error compiling function: ${String(error.value)}`);
     }
-    const library: FunctionLibrary = { name, code, main, functions: new Map() };
+    const heapBytes = libraryBytes + lua.heap.reserved - reservedBefore;
+    const allocatedBefore = lua.heap.allocated;
+    const library: FunctionLibrary = { name, code, main, functions: new Map(), heapBytes };
     this.#loading = library;
     meta.set('__index', this.#libraryGlobals);
     try {
@@ -129,6 +138,8 @@ export class FunctionRunner {
       meta.set('__index', lua.globals);
     }
     script.globals = lua.globals;
+    library.heapBytes += lua.heap.allocated - allocatedBefore;
+    if (main === known?.main) library.heapBytes = known.heapBytes;
     if (library.functions.size === 0) fail('ERR No functions registered');
     return library;
   }

@@ -10,6 +10,7 @@ export class Functions {
   readonly libraries = new Map<string, FunctionLibrary>();
   /** The functions of all libraries, indexed by lowercase name. */
   readonly #functions = new Map<string, LibraryFunction>();
+  heapBytes = 0;
 
   get functionCount(): number {
     return this.#functions.size;
@@ -19,6 +20,15 @@ export class Functions {
   get textBytes(): number {
     let bytes = 0;
     for (const { code } of this.libraries.values()) bytes += code.length;
+    return bytes;
+  }
+
+  /** Returns how much `heapBytes` grows if these libraries replace those of the same names. */
+  growth(libraries: Iterable<FunctionLibrary>): number {
+    let bytes = 0;
+    for (const { heapBytes, name } of libraries) {
+      bytes += heapBytes - (this.libraries.get(name)?.heapBytes ?? 0);
+    }
     return bytes;
   }
 
@@ -50,16 +60,19 @@ export class Functions {
 
   #link(library: FunctionLibrary): void {
     this.libraries.set(library.name, library);
+    this.heapBytes += library.heapBytes;
     for (const [name, found] of library.functions) this.#functions.set(asciiLower(name), found);
   }
 
-  remove({ name, functions }: FunctionLibrary): void {
+  remove({ functions, heapBytes, name }: FunctionLibrary): void {
+    this.heapBytes -= heapBytes;
     this.libraries.delete(name);
     for (const key of functions.keys()) this.#functions.delete(asciiLower(key));
   }
 
   clear(): void {
     this.libraries.clear();
+    this.heapBytes = 0;
     this.#functions.clear();
   }
 

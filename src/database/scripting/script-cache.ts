@@ -11,6 +11,8 @@ import { type Compilable, CompiledScripts } from './compiled-scripts.ts';
  * needed because some clients generate a new script for each call.
  */
 const evalScriptsMax = 500;
+/** The heap that a script takes without its text and code. */
+const scriptBytes = 512;
 const recentSlots = 128;
 const textSlots = 1024;
 /** The number of characters that choose a text's slot. */
@@ -35,6 +37,9 @@ export class ScriptCache {
   compiled = new CompiledScripts();
   /** Total size of the scripts' source code. */
   textBytes = 0;
+  /** The heap that the scripts of SCRIPT LOAD take, and that the others take. */
+  keptBytes = 0;
+  #evictableBytes = 0;
   /** Number of EVAL scripts evicted. */
   evicted = 0;
   /** Called when a script is added or removed, or becomes exempt from eviction. */
@@ -81,13 +86,22 @@ export class ScriptCache {
     this.#scripts.set(script.sha, script);
     this.#evictable.add(script);
     this.textBytes += script.body.length;
+    this.#evictableBytes += cachedBytes(script.text);
     this.changed?.(script.sha);
     if (this.#evictable.size > evalScriptsMax) this.#forgetOldest();
   }
 
   /** Exempts the script from eviction. */
   keep(script: Script): void {
-    if (this.#evictable.delete(script)) this.changed?.(script.sha);
+    if (!this.#evictable.delete(script)) return;
+    this.#evictableBytes -= cachedBytes(script.text);
+    this.keptBytes += cachedBytes(script.text);
+    this.changed?.(script.sha);
+  }
+
+  /** Evicts scripts until the evictable ones fit in `bytesMax`, except for the one used last. */
+  trim(bytesMax: number): void {
+    while (this.#evictableBytes > bytesMax && this.#evictable.size > 1) this.#forgetOldest();
   }
 
   isEvictable(script: Script): boolean {
@@ -109,6 +123,8 @@ export class ScriptCache {
       this.changed?.(own.sha);
     }
     this.textBytes = other.textBytes;
+    this.keptBytes = other.keptBytes;
+    this.#evictableBytes = other.#evictableBytes;
     this.#uses = other.#uses;
   }
 
@@ -119,6 +135,8 @@ export class ScriptCache {
     this.compiled = new CompiledScripts();
     this.#victims = [];
     this.textBytes = 0;
+    this.keptBytes = 0;
+    this.#evictableBytes = 0;
     this.#recent = emptySlots(recentSlots);
     this.#byText = emptySlots(textSlots);
   }
@@ -141,7 +159,8 @@ export class ScriptCache {
   remove(sha: string): void {
     const script = this.#scripts.get(sha);
     if (script === undefined) return;
-    this.#evictable.delete(script);
+    if (this.#evictable.delete(script)) this.#evictableBytes -= cachedBytes(script.text);
+    else this.keptBytes -= cachedBytes(script.text);
     this.compiled.remove(script);
     this.#scripts.delete(sha);
     this.textBytes -= script.body.length;
@@ -149,6 +168,10 @@ export class ScriptCache {
     if (this.findText(script.text) === script) this.#byText[textSlot(script.text)] = undefined;
     this.changed?.(sha);
   }
+}
+
+export function cachedBytes(text: string): number {
+  return scriptBytes + text.length;
 }
 
 /** Ignores case, so that a script can be in one slot only. */

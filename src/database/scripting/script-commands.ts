@@ -101,7 +101,7 @@ export function scriptFamily(
         if (script === undefined) fail('NOSCRIPT No matching script.');
         else reply.bulkText(script.text);
       },
-      load: (ctx) => ctx.reply.bulkText(scripts().load(scripts().textOf(ctx.args, 2)).sha),
+      load: (ctx) => ctx.reply.bulkText(scripts().loadFor(ctx, scripts().textOf(ctx.args, 2)).sha),
     },
   });
 }

@@ -3,11 +3,13 @@
  *
  * (1) No state passes from one script to the next, because globals are read-only.
  */
+
 import { latin1, latin1Words } from '../../common/base/bytes.ts';
 import { sha1OfText } from '../../common/base/sha1.ts';
 import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';
 import type { Engine } from '../engine/engine.ts';
+import { requireDefinitionRoom } from '../engine/large-requests/heap-guard.ts';
 import { fail } from '../engine/reply-error.ts';
 import { LuaError } from '../lua/error.ts';
 import { JsonSettings } from '../lua/library/json.ts';
@@ -19,7 +21,7 @@ import { admit, isReadOnlyVariant } from './admission.ts';
 import { requireHeapSpace, rethrowAsReply } from './memory-refusal.ts';
 import { newRun, type ScriptRun } from './run.ts';
 import type { ScriptRunner } from './runner.ts';
-import { type Script, ScriptCache } from './script-cache.ts';
+import { cachedBytes, type Script, ScriptCache } from './script-cache.ts';
 import { readShebang } from './shebang.ts';
 
 type ScriptsEngine = Pick<
@@ -31,6 +33,8 @@ const chunkName = '@user_script';
 const inputs = ['KEYS', 'ARGV'];
 /** With more scripts than this, a client is probably writing its values into their text. */
 const usualScriptsMax = 100;
+/** The share of the heap for the text of scripts that were only sent with EVAL. */
+const evalTextShareMax = 1 / 16;
 
 export class Scripts {
   readonly #engine: ScriptsEngine;
@@ -42,13 +46,35 @@ export class Scripts {
   constructor(engine: ScriptsEngine, runner: ScriptRunner) {
     this.#engine = engine;
     this.#runner = runner;
-    engine.heapUse.dropCode = () => this.cache.compiled.dropFrequent();
+    engine.heapUse.definitions.set('scripts', () => this.cache.keptBytes);
+    engine.heapUse.dropCode = () => {
+      const hadTemplates = this.#templates !== undefined;
+      this.#templates = undefined;
+      return this.cache.compiled.drop() || hadTemplates;
+    };
   }
 
   /** Returns the argument that holds the script's source code. */
   textOf(args: Args, index: number): string {
     requireHeapSpace(this.#runner.machine.allowance, args);
     return args.longText(index);
+  }
+
+  /** Like `load`, for a client, whose script can be refused. */
+  loadFor(ctx: Context, text: string): Script {
+    const script = this.take(text);
+    if (this.cache.isEvictable(script)) {
+      this.cache.use(script);
+      this.#trim();
+      requireDefinitionRoom(ctx, cachedBytes(text));
+    }
+    this.cache.keep(script);
+    return script;
+  }
+
+  /** Only clients cause this, because the members of a Raft group must have the same scripts. */
+  #trim(): void {
+    this.cache.trim(this.#engine.heapUse.limitBytes * evalTextShareMax);
   }
 
   /** Returns the cached script, compiling it if necessary, and keeps it until SCRIPT FLUSH. */
@@ -92,7 +118,7 @@ export class Scripts {
   }
 
   #keepCode(script: Script, main: LuaFunction): void {
-    this.cache.compiled.add(script, main, this.#engine.heapUse.bytesMax);
+    this.cache.compiled.add(script, main, this.#engine.heapUse.codeBytesMax);
   }
 
   flush(): void {
@@ -110,6 +136,8 @@ export class Scripts {
   #compile(body: string): LuaFunction {
     try {
       const lua = this.#lua;
+      // The cache keeps the text, and the syntax tree copies names and literals.
+      lua.heap.reserve(2 * body.length);
       const script = { globals: lua.globals, inputs };
       if (this.cache.size <= usualScriptsMax) return lua.compileScript(body, chunkName, script);
       this.#templates ??= new Templates(chunkName, lua.compilerOf(script));
@@ -141,7 +169,7 @@ export class Scripts {
     const lua = this.#lua;
     const main = script.main ?? this.#compile(script.body);
     if (script.main === undefined) this.#keepCode(script, main);
-    script.runs++;
+    if (script.runs++ === 0) this.#trim();
     const run = this.#admit(ctx, script);
     requireHeapSpace(this.#runner.machine.allowance, ctx.args);
     try {

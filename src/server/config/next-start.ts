@@ -9,7 +9,7 @@ import { isExcludedFromRewrite } from '../../database/engine/config/rewrite.ts';
 import { loadModule } from '../../database/types/module.ts';
 import { registeredTypes } from '../../database/types/registry.ts';
 import { isSharedDirective } from '../../topologies/raft/settings/shared-directives.ts';
-import { declareUsers } from '../acl-file.ts';
+import { aclFileTooLarge, declareUsers, fitsInHeap } from '../acl-file.ts';
 import type { Runtime } from '../runtime.ts';
 import type { Reread } from '../startup-config.ts';
 
@@ -24,18 +24,14 @@ export function reread({ rereadConfiguration }: Runtime, text?: string): Reread 
   return rereadConfiguration(text);
 }
 
-/** Estimates of the heap that reading a user's line takes, for each line, word and character. */
-const parsedBytes = { line: 3000, word: 500, character: 8 };
+/** The users are parsed twice, and their lines are kept as words. */
+const parsedCopies = 2;
 /** A smaller amount always fits, because the heap is never filled completely. */
 const uncheckedBytesMax = 1024 * 1024;
 
 /** Returns true if the heap has room for the second copy of all users that `nextStart` makes. */
 export function hasRoomForUsers({ engine }: Runtime): boolean {
-  let bytes = 0;
-  for (const line of engine.acl.users.lines) {
-    const words = line.split(' ').length;
-    bytes += parsedBytes.line + words * parsedBytes.word + line.length * parsedBytes.character;
-  }
+  const bytes = parsedCopies * engine.acl.users.heapBytes;
   return bytes < uncheckedBytesMax || engine.heapUse.hasRoom(bytes);
 }
 
@@ -49,6 +45,7 @@ export function nextStart(node: Runtime, text?: string): NextStart | string {
     const wrong = loadModule(line, modules, config);
     if (wrong !== undefined) return wrong;
   }
+  if (!fitsInHeap(node.engine.heapUse, read.aclFile)) return aclFileTooLarge;
   const hasAllChannels = config.enumeration('acl-pubsub-default') === 'allchannels';
   const users = new Users(node.engine.registry, { hasAllChannels });
   users.setDefaultPassword(config.text('requirepass'));

@@ -11,6 +11,14 @@ import type { Keyspace } from './keyspace.ts';
 /** An item of module data: an unsigned 64-bit integer, a double or a string. */
 export type ModuleItem = bigint | number | Uint8Array;
 
+/** The heap that a string takes as a `ModuleItem` while it is saved or loaded, without its text. */
+const savedStringBytes = 256;
+
+/** Returns the `definedBytes` of a state that takes `heapBytes` and is saved as `strings` items. */
+export function definedBytesOf(heapBytes: number, strings: number): number {
+  return 2 * heapBytes + strings * savedStringBytes;
+}
+
 /**
  * One kind of auxiliary state. It must live outside the arena (the memory that holds the keys),
  * because `fork()` copies the state by saving and loading it.
@@ -18,6 +26,8 @@ export type ModuleItem = bigint | number | Uint8Array;
 export interface AuxiliaryState {
   /** Bytes held outside the arena. */
   readonly heapBytes: number;
+  /** The state's share of the definitions (`heap-use.ts`). */
+  readonly definedBytes?: number;
   /** Free memory that the state keeps for reuse. */
   readonly spareBytes?: number;
   /**
@@ -157,6 +167,10 @@ export class AuxiliaryStates {
     let bytes = 0;
     for (let i = 0; i < this.#states.length; i++) bytes += this.#states[i].state.heapBytes;
     return bytes;
+  }
+
+  get definedBytes(): number {
+    return this.#states.reduce((sum, { state }) => sum + (state.definedBytes ?? 0), 0);
   }
 
   get spareBytes(): number {

@@ -7,12 +7,16 @@
  * largest: watched keys, keys that clients are blocked on, subscriptions, queued commands and
  * names.
  *
+ * *Definitions* stay until a client deletes them, and a restart loads most of them again: users,
+ * loaded scripts, function libraries, index definitions, dictionaries and settings. They are
+ * counted by estimates that include the copy with which they are saved or loaded.
+ *
  * (1) `bytes` is the sum of `heapBytes` over all users. A user is a client that is charged for heap
  *     memory, not an ACL user.
  */
 import type { Host } from '../../common/platform/host.ts';
 
-type HeapHost = Pick<Host, 'memory' | 'releaseMemory'>;
+type HeapHost = Pick<Host, 'memory' | 'releaseMemory'> & Partial<Pick<Host, 'memoryLimitBytes'>>;
 
 export interface HeapUser {
   heapBytes: number;
@@ -38,6 +42,12 @@ const fullShare = 0.85;
 const lastShare = 0.95;
 /** State that the server can discard must leave most of the heap to commands. */
 const discardableShareMax = 0.25;
+/** All definitions together. The rest of the heap lets the server replace, save and load them. */
+const definitionShareMax = 0.25;
+/** Smaller growth is not refused, so that `on` can always become `off`. */
+const editBytesMax = 16;
+/** Of a container's memory. Code takes several times its estimate, partly outside the heap. */
+const codeShareMax = 1 / 32;
 /** All logs together, whatever lengths are configured. */
 const logShareMax = 1 / 8;
 /** The heap is measured each time that client state has grown by this share. */
@@ -59,9 +69,13 @@ export class HeapUse {
   limitBytes = Number.POSITIVE_INFINITY;
   /** The most that client state, or a cache, may take even if the heap has room. */
   bytesMax = Number.POSITIVE_INFINITY;
-  /** Frees the compiled code of scripts. Returns false if there is none to free. */
+  /** The limit on the estimated size of the code of frequent scripts. */
+  codeBytesMax = Number.POSITIVE_INFINITY;
+  /** Frees some compiled code of scripts. Returns false if there is none to free. */
   dropCode = (): boolean => false;
   readonly logs: HeapLog[] = [];
+  /** For each kind of definition, a function that returns its size in constant time. */
+  readonly definitions = new Map<string, () => number>();
   #host: HeapHost | undefined;
   readonly #dropCache: (bytes: number) => boolean;
   /** The lowest value of `bytes` since the heap was last measured for it. */
@@ -81,6 +95,8 @@ export class HeapUse {
     this.#host = host;
     this.limitBytes = host.memory().heapLimitBytes;
     this.bytesMax = this.limitBytes * discardableShareMax;
+    const memoryBytes = host.memoryLimitBytes?.() || Number.POSITIVE_INFINITY;
+    this.codeBytesMax = Math.min(this.bytesMax, memoryBytes * codeShareMax);
   }
 
   /** What a script or a query can allocate without a garbage collection. */
@@ -111,6 +127,18 @@ export class HeapUse {
     return true;
   }
 
+  /** Returns true if the definitions may grow by `bytes`. */
+  admitsDefinition(bytes: number): boolean {
+    if (bytes <= editBytesMax) return true;
+    return this.#definedBytes + bytes <= this.limitBytes * definitionShareMax && this.admits(bytes);
+  }
+
+  get #definedBytes(): number {
+    let bytes = 0;
+    for (const bytesOf of this.definitions.values()) bytes += bytesOf();
+    return bytes;
+  }
+
   /** Returns the limit on `bytes`. If the heap is full, their latest growth must be undone. */
   checkClients(): number {
     const before = this.#measuredClientBytes;
@@ -137,7 +165,9 @@ export class HeapUse {
   }
 
   #bytesBelow(share: number): number {
-    return this.limitBytes * share - (this.#host?.memory().heapUsedBytes ?? 0);
+    // A save cannot be refused, so room is kept for its copy of the definitions.
+    const copyBytes = Math.min(this.#definedBytes, this.limitBytes * definitionShareMax) / 2;
+    return this.limitBytes * share - copyBytes - (this.#host?.memory().heapUsedBytes ?? 0);
   }
 
   #obtains(bytes: number, share: number): boolean {

@@ -4,6 +4,7 @@
  * (1) A command's changes are saved to disk before the reply is sent. If saving fails, the reply is
  *     an error.
  */
+
 import { asciiLower } from '../../common/base/ascii.ts';
 import { latin1Bytes } from '../../common/base/bytes.ts';
 import { globMatch } from '../../common/base/glob.ts';
@@ -32,6 +33,7 @@ import { addPrimary, type PrimaryPlan, removePrimary, resetPrimary } from './mem
 import { checkQuorum } from './quorum-check.ts';
 import { sentinelRoleRow, sentinelRows } from './rows.ts';
 import { setPrimary } from './set-command.ts';
+import { requirePrimaryRoom } from './state-room.ts';
 import type { AnyWatched } from './watched.ts';
 
 const runIdBytesMax = 128;
@@ -244,6 +246,7 @@ function monitor(ctx: Context, machine: SentinelMachine): void {
   if (address === undefined || !isHost(host)) fail(unknownHost);
   const name = args.text(2);
   checkName(name);
+  requirePrimaryRoom(ctx, state, name);
   const plan = { name, host, port, quorum };
   if (address.ip === '') monitorNamed(ctx, machine, plan);
   else add(ctx, machine, plan);

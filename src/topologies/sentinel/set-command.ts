@@ -2,14 +2,17 @@
  * SENTINEL SET: changes settings of a primary. As in Redis, if one setting is invalid, those before
  * it in the command are still applied and saved.
  */
+
 import type { Context } from '../../database/engine/context.ts';
-import { requireFreeHeap } from '../../database/engine/large-requests/heap-guard.ts';
+import { lineBytes, requireFreeHeap } from '../../database/engine/large-requests/heap-guard.ts';
 import { fail } from '../../database/engine/reply-error.ts';
 import { primaryArgument, type SentinelMachine, saveAndReply } from './machine.ts';
 import { type PrimarySetting, type Refusal, settingOf } from './primary-settings.ts';
 import type { State } from './state.ts';
+import { requireStateRoom } from './state-room.ts';
 import type { Primary } from './watched.ts';
 
+const shortValueBytesMax = 256;
 const scriptsDenied =
   'ERR Reconfiguration of scripts path is denied for security reasons. Check the ' +
   'deny-scripts-reconfig configuration directive in your Sentinel configuration';
@@ -21,6 +24,7 @@ export function setPrimary(ctx: Context, machine: SentinelMachine): void {
   const { state } = machine.sentinel;
   // Each option causes an event, which is kept until the command ends.
   requireFreeHeap(ctx.engine.heapUse, args.count / 2);
+  requireStateRoom(ctx, state, growthOf(ctx));
   for (let i = 3; i < args.count;) {
     const name = args.text(i);
     const setting = settingOf(name);
@@ -35,6 +39,16 @@ export function setPrimary(ctx: Context, machine: SentinelMachine): void {
     i += 1 + (setting?.words ?? 0);
   }
   saveAndReply(ctx, machine);
+}
+
+/** A short value replaces another one, so a full Sentinel can still be tuned. */
+function growthOf({ args }: Context): number {
+  let bytes = 0;
+  for (let i = 3; i < args.count; i++) {
+    if (args.is(i, 'rename-command')) bytes += lineBytes(args.text(2));
+    else if (args.length(i) > shortValueBytesMax) bytes += lineBytes(args.text(i) + args.text(2));
+  }
+  return bytes;
 }
 
 function change(

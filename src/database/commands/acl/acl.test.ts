@@ -21,18 +21,6 @@ const noCommand = (name: string) => ({
   error: `NOPERM User bob has no permissions to run the '${name}' command`,
 });
 
-test('rules are limited to a share of the heap, but a user can always be disabled', () => {
-  const { engine, run } = testEngine(families);
-  const memory = { rssBytes: 0, heapUsedBytes: 0, heapLimitBytes: 80_000 };
-  engine.heapUse.measureWith({ memory: () => memory, releaseMemory() {} });
-  const add = (name: string) => run('ACL', 'SETUSER', name, `~${'k'.repeat(4000)}`);
-  assert.deepEqual([add('a'), add('b')], ['OK', 'OK']);
-  assert.match(JSON.stringify(add('c')), /limited to 1\/8 of the JavaScript heap/);
-  assert.equal(run('ACL', 'SETUSER', 'a', 'off'), 'OK');
-  run('ACL', 'DELUSER', 'a');
-  assert.equal(add('c'), 'OK');
-});
-
 function made(...rules: Part[]): { test: TestEngine; bob: TestSession } {
   const test = testEngine(families);
   assert.equal(test.run('ACL', 'SETUSER', 'bob', 'on', '>pw', ...rules), 'OK');

@@ -4,10 +4,10 @@ import type { ReplyWriter } from '../../../common/resp/reply-writer.ts';
 import type { Denied } from '../../engine/acl/acl.ts';
 import { deniedInDryRun } from '../../engine/acl/dry-run.ts';
 import type { Permissions } from '../../engine/acl/permissions.ts';
+import { ruleBytes } from '../../engine/acl/rule-bytes.ts';
 import { hasSpaces } from '../../engine/acl/rule-errors.ts';
 import type { Selector } from '../../engine/acl/selector.ts';
 import { defaultName } from '../../engine/acl/users.ts';
-import type { Args } from '../../engine/args.ts';
 import {
   type Command,
   type CommandDefinition,
@@ -16,7 +16,11 @@ import {
 } from '../../engine/command.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
-import { requireFreeHeap, requireHeapBytes } from '../../engine/large-requests/heap-guard.ts';
+import {
+  requireDefinitionRoom,
+  requireFreeHeap,
+  requireHeapBytes,
+} from '../../engine/large-requests/heap-guard.ts';
 import { takes } from '../../engine/registry/arity.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { replyHelp } from '../help.ts';
@@ -83,10 +87,8 @@ const noFile =
 const passwordBits = 256;
 const passwordBitsMax = 4096;
 const logEntries = 10;
-/** ACL LIST, ACL SAVE and CONFIG REWRITE make several copies of all rules. */
-const textShareMax = 1 / 8;
-/** Short rules are exempt, so that a user can always be disabled. */
-const shortRulesBytes = 256;
+/** A user can be disabled while the heap is full. */
+const uncheckedRuleBytesMax = 4096;
 
 export function aclFamily(machine: AclMachine): CommandDefinition[] {
   return family(aclRows, {
@@ -156,23 +158,23 @@ function cat({ args, engine, reply }: Context): void {
   replyTexts(reply, names);
 }
 
-function requireRoom({ acl, heapUse }: Context['engine'], args: Args): void {
-  const bytes = args.end(args.count - 1) - args.start(2);
-  requireFreeHeap(heapUse, args.count);
-  requireHeapBytes(heapUse, bytes);
-  if (bytes > shortRulesBytes && !acl.users.admitsText(bytes, heapUse.limitBytes * textShareMax)) {
-    fail('ERR ACL rules are limited to 1/8 of the JavaScript heap (raise --max-old-space-size)');
-  }
+/** A rule can be a selector with any number of patterns, so the words are counted. */
+function rulesOf({ args, engine, session }: Context): string[] {
+  const rules = args.texts(3);
+  const bytes = rules.reduce((sum, rule) => sum + ruleBytes(rule, ' '), 0);
+  if (!session.repeats && bytes > uncheckedRuleBytesMax) requireHeapBytes(engine.heapUse, bytes);
+  return rules;
 }
 
 /** ACL SETUSER username [rule ...] */
-function setUser({ args, engine, reply, session }: Context): void {
+function setUser(ctx: Context): void {
+  const { args, engine, reply, session } = ctx;
   for (let i = 2; i < args.count; i++) args.hide(i);
-  if (!session.repeats) requireRoom(engine, args);
   const name = args.text(2);
   if (hasSpaces(name)) fail("ERR Usernames can't contain spaces or null characters");
-  const user = engine.acl.users.changed(name, args.texts(3));
+  const user = engine.acl.users.changed(name, rulesOf(ctx));
   if (typeof user === 'string') fail(`ERR ${user}`);
+  requireDefinitionRoom(ctx, engine.acl.users.sizes.growth(name, user.text));
   engine.acl.put(engine.sessions, user, session);
   reply.ok();
 }
@@ -214,11 +216,13 @@ function getUser({ args, engine, reply }: Context): void {
 }
 
 /** ACL SETROLE name [rule ...] */
-function setRole({ args, engine, reply, session }: Context): void {
+function setRole(ctx: Context): void {
+  const { args, engine, reply, session } = ctx;
   for (let i = 2; i < args.count; i++) args.hide(i);
-  if (!session.repeats) requireRoom(engine, args);
   const name = args.text(2);
-  const wrong = engine.acl.users.roles.change(name, args.texts(3));
+  const wrong = engine.acl.users.roles.change(name, rulesOf(ctx), (bytes) =>
+    requireDefinitionRoom(ctx, bytes),
+  );
   if (wrong !== undefined) fail(`ERR ${wrong}`);
   engine.acl.roleChanged(engine.sessions, name, session);
   reply.ok();

@@ -41,6 +41,7 @@ function readOptions({ args, engine }: Context): Options {
         fail('ERR The client ID you want redirect to does not exist');
       }
     } else if (word === 'prefix' && hasMore) {
+      if (options.prefixes.length === 0) args.requireRoom();
       requireHeap(engine.heapUse, options.prefixes.push(args.text(++i)));
     } else if (['bcast', 'optin', 'optout', 'noloop'].includes(word)) {
       options.words.add(word);

@@ -2,13 +2,17 @@
  * CONFIG: reads and changes directives at run time. Rebinding listeners, rewriting the
  * configuration file and resetting statistics are done by the server, through `ConfigMachine`.
  */
+
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Caller, Pairs } from '../../engine/config/config-set.ts';
 import type { Context } from '../../engine/context.ts';
 import { replyError } from '../../engine/execute.ts';
+import { lineBytes, requireDefinitionRoom } from '../../engine/large-requests/heap-guard.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { replyHelp } from '../help.ts';
 import { configRows } from './rows.ts';
+
+const shortValueBytesMax = 1024;
 
 export interface ConfigMachine {
   /**
@@ -73,11 +77,13 @@ function get({ args, engine, reply }: Context): void {
 function set(ctx: Context, machine: ConfigMachine): void {
   const { args, engine, reply, session } = ctx;
   const pairs: [string, string][] = [];
+  args.requireRoom();
   for (let i = 2; i + 1 < args.count; i += 2) {
     pairs.push([args.text(i), args.text(i + 1)]);
     if (engine.config.isSensitive(args.text(i))) args.hide(i + 1);
   }
   if ((args.count & 1) !== 0) fail(replyErrors.syntax);
+  requireSettingRoom(ctx, pairs);
   const isLoading = engine.isLoading || engine.isAsyncLoading;
   const caller: Caller = { isLocal: session.carrier.isLocal, isLoading };
   if (machine.listensBy(pairs)) {
@@ -87,6 +93,27 @@ function set(ctx: Context, machine: ConfigMachine): void {
   const error = engine.config.set(pairs, caller);
   if (error !== undefined) fail(error);
   reply.ok();
+}
+
+/** Counts the long values among the definitions. The short ones are bounded by their number. */
+function requireSettingRoom(ctx: Context, pairs: Pairs): void {
+  const { config, heapUse } = ctx.engine;
+  const addedBytes = pairs.reduce((sum, [, value]) => sum + settingBytes(value), 0);
+  if (addedBytes === 0 && !heapUse.definitions.has('settings')) return;
+  const replaced = new Set(pairs.map(([name]) => config.find(name)?.slot));
+  let [bytes, replacedBytes] = [0, 0];
+  for (const slot of config.slots()) {
+    const slotBytes = settingBytes(config.textOf(slot.name));
+    bytes += slotBytes;
+    if (replaced.has(slot)) replacedBytes += slotBytes;
+  }
+  heapUse.definitions.set('settings', () => bytes);
+  requireDefinitionRoom(ctx, addedBytes - replacedBytes);
+  bytes += addedBytes - replacedBytes;
+}
+
+function settingBytes(value: string): number {
+  return value.length <= shortValueBytesMax ? 0 : lineBytes(value);
 }
 
 /**

@@ -99,6 +99,7 @@ function watch(ctx: Context): void {
   if (session.transaction !== undefined)
     spoil(session.transaction, 'WATCH inside MULTI is not allowed');
   if (!session.isDirtyByWatch) {
+    args.requireRoom();
     requireHeap(engine.heapUse, args.count - 1);
     for (let i = 1; i < args.count; i++) args.checkText(i);
     for (let i = 1; i < args.count; i++) {

@@ -12,11 +12,13 @@ import type { Command } from '../command.ts';
 import type { Config } from '../config/config.ts';
 import { modeOf } from '../config/mode.ts';
 import type { Engine } from '../engine.ts';
+import { noDefinitionRoom } from '../large-requests/heap-guard.ts';
 import type { Request } from '../registry/key-specs.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Session } from '../session.ts';
 import { AclLog, type DenialContext, type DenialReason } from './acl-log.ts';
 import type { DatabaseContext } from './databases.ts';
+import { ruleBytes } from './rule-bytes.ts';
 import { denials } from './selector.ts';
 import type { User } from './user.ts';
 import { type AclFile, type UserDefaults, Users } from './users.ts';
@@ -55,6 +57,7 @@ export class Acl implements UserDefaults {
   killed: ((name: string) => void) | undefined;
   /** In a Raft group, identifies the latest such command for each user name. */
   readonly lastKills = new Map<string, string>();
+  readonly #heap: HeapUse;
   readonly #registry: Registry;
   readonly #databases: DatabaseContext;
 
@@ -71,6 +74,8 @@ export class Acl implements UserDefaults {
       this.log.lengthMax = config.integer('acllog-max-len');
     });
     this.users = new Users(registry, this);
+    this.#heap = heap;
+    heap.definitions.set('users', () => this.users.heapBytes);
     config.watch(['requirepass'], () => this.users.setDefaultPassword(config.text('requirepass')));
   }
 
@@ -140,6 +145,16 @@ export class Acl implements UserDefaults {
   }
 
   // Changing users.
+
+  /** Parses the file of ACL LOAD, if the heap has room for it beside the current users. */
+  readFile(text: string, path: string): AclFile | string {
+    const bytes = ruleBytes(text);
+    const heap = this.#heap;
+    if (heap.admitsDefinition(bytes - this.users.heapBytes) && heap.admits(bytes)) {
+      return this.users.readFile(text, path);
+    }
+    return `${path}: ${noDefinitionRoom}`;
+  }
 
   /**
    * Creates or replaces a user. Closes the user's sessions that are subscribed to a channel that

@@ -8,11 +8,13 @@
  *     user gets it. If the user has only other passwords, nothing tells which line is outdated, so
  *     the file is refused. A disabled user admits no client, and needs no such check.
  */
+
 import { trimEnds } from '../../../common/base/ascii.ts';
 import { untilNul } from '../config/c-text.ts';
 import type { Registry } from '../registry/registry.ts';
 import { mergeSelectors, Unclosed } from './permissions.ts';
 import { Roles } from './roles.ts';
+import { RuleSizes } from './rule-bytes.ts';
 import { hasSpaces, type RuleError, resemblesRule, ruleErrors, shownRule } from './rule-errors.ts';
 import { Selector } from './selector.ts';
 import { User, type UserHost } from './user.ts';
@@ -36,14 +38,13 @@ export class Users implements UserHost {
   readonly #users = new Map<string, User>();
   readonly default: User;
   #requiredPassword = '';
-  /** The length of `text` when it was last measured, plus what has been admitted since. */
-  #textBytes = Number.POSITIVE_INFINITY;
+  readonly sizes = new RuleSizes();
 
   constructor(registry: Registry, defaults: UserDefaults) {
     this.newSelector = () => new Selector(registry, defaults.hasAllChannels);
     this.roles = new Roles(this.newSelector);
     this.default = this.#freeUser();
-    this.#users.set(defaultName, this.default);
+    this.put(this.default);
   }
 
   #freeUser(): User {
@@ -74,6 +75,7 @@ export class Users implements UserHost {
   delete(name: string): User | undefined {
     const user = this.#users.get(name);
     this.#users.delete(name);
+    this.sizes.delete(name);
     return user;
   }
 
@@ -99,6 +101,7 @@ export class Users implements UserHost {
     const user = this.#users.get(like.name) ?? like;
     if (user !== like) user.become(like);
     this.#users.set(like.name, user);
+    this.sizes.set(like.name, user.text);
     return user;
   }
 
@@ -168,14 +171,8 @@ export class Users implements UserHost {
     return [...roles, ...this.all().map(({ name, text }) => `user ${name} ${text}`)];
   }
 
-  /** Returns true if `text` can grow by `bytes` without exceeding `bytesMax`. */
-  admitsText(bytes: number, bytesMax: number): boolean {
-    if (this.#textBytes + bytes >= bytesMax) {
-      this.#textBytes = this.lines.reduce((sum, { length }) => sum + length, 0);
-    }
-    if (this.#textBytes + bytes > bytesMax) return false;
-    this.#textBytes += bytes;
-    return true;
+  get heapBytes(): number {
+    return this.sizes.bytes + this.roles.sizes.bytes;
   }
 
   /** The contents of an ACL file for all roles and users. */
@@ -255,12 +252,12 @@ export class Users implements UserHost {
     const gone: User[] = [];
     for (const user of this.all()) {
       if (user === this.default) continue;
-      this.#users.delete(user.name);
+      this.delete(user.name);
       const next = users.get(user.name);
       if (next !== undefined) next.incarnation = user.incarnation;
       gone.push(user);
     }
-    this.default.become(users.get(defaultName) ?? this.#freeUser());
+    this.put(users.get(defaultName) ?? this.#freeUser());
     for (const user of users.values()) if (user.name !== defaultName) this.put(user);
     return gone;
   }

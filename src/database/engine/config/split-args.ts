@@ -9,7 +9,7 @@
  * A quote may also open inside a word (`--a="b c"`). A closing quote must be followed by whitespace
  * or the end of the line. Lines are Latin-1. `splitArgs` can parse the output of `quote`.
  */
-import { asciiLower, isWhitespace } from '../../../common/base/ascii.ts';
+import { isWhitespace } from '../../../common/base/ascii.ts';
 
 const escapes: ReadonlyMap<string, string> = new Map([
   ['n', '\n'],
@@ -49,21 +49,21 @@ export function quoteIfNeeded(text: string): string {
 
 /** Wraps the string in double quotes and escapes every byte that is not printable ASCII. */
 export function quote(text: string): string {
-  let quoted = '"';
-  for (const letter of text) {
-    const isPlain = letter >= ' ' && letter <= '~';
-    const escaped = escapeOf.get(letter);
-    if (escaped !== undefined) quoted += escaped;
-    else quoted += isPlain ? letter : `\\x${hexByte(letter)}`;
-  }
-  return `${quoted}"`;
+  const escaped = text.replace(
+    /["\\]|[^ -~]/gu,
+    (letter) => escapeOf.get(letter) ?? `\\x${hexByte(letter)}`,
+  );
+  return `"${escaped}"`;
 }
 
 function hexByte(letter: string): string {
   return letter.charCodeAt(0).toString(16).padStart(2, '0');
 }
 
-/** A cursor over a line. Reading past the end yields an empty string. */
+/**
+ * A cursor over a line. Reading past the end yields an empty string. Words are slices of the line,
+ * because a string that is joined from single characters takes 32 bytes for each.
+ */
 class LineReader {
   readonly #line: string;
   #at = 0;
@@ -80,16 +80,13 @@ class LineReader {
   }
 
   word(): string | undefined {
-    let word = '';
-    for (;;) {
+    for (const start = this.#at; ; this.#at++) {
       const letter = this.#letter();
-      if (letter === '"' || letter === "'") {
-        const rest = letter === '"' ? this.#doubleQuoted() : this.#singleQuoted();
-        return rest === undefined ? undefined : word + rest;
-      }
-      if (endsWord(letter)) return word;
-      word += letter;
-      this.#at++;
+      if (endsWord(letter)) return this.#line.slice(start, this.#at);
+      if (letter !== '"' && letter !== "'") continue;
+      const word = this.#line.slice(start, this.#at);
+      const rest = this.#quoted(letter);
+      return rest === undefined ? undefined : word + rest;
     }
   }
 
@@ -97,36 +94,15 @@ class LineReader {
     return this.#line.charAt(this.#at + ahead);
   }
 
-  #doubleQuoted(): string | undefined {
-    let text = '';
-    for (this.#at++; this.#letter() !== '"'; this.#at++) {
+  /** Between single quotes, a backslash escapes only a single quote. */
+  #quoted(mark: string): string | undefined {
+    const start = ++this.#at;
+    for (; this.#letter() !== mark; this.#at++) {
       if (this.#letter() === '') return undefined;
-      text += this.#letter() === '\\' ? this.#escaped() : this.#letter();
+      if (this.#letter() === '\\' && (mark === '"' || this.#letter(1) === mark)) this.#at++;
     }
-    return this.#closed(text);
-  }
-
-  /** Decodes the escape at the cursor and leaves the cursor on its last character. */
-  #escaped(): string {
-    const digits = this.#letter(2) + this.#letter(3);
-    if (this.#letter(1) === 'x' && isHexPair(digits)) {
-      this.#at += 3;
-      return String.fromCharCode(Number.parseInt(digits, 16));
-    }
-    const letter = this.#letter(1);
-    if (letter === '') return '\\';
-    this.#at++;
-    return escapes.get(letter) ?? letter;
-  }
-
-  #singleQuoted(): string | undefined {
-    let text = '';
-    for (this.#at++; this.#letter() !== "'"; this.#at++) {
-      if (this.#letter() === '') return undefined;
-      if (this.#letter() === '\\' && this.#letter(1) === "'") this.#at++;
-      text += this.#letter();
-    }
-    return this.#closed(text);
+    const text = this.#line.slice(start, this.#at);
+    return this.#closed(mark === '"' ? unescaped(text) : text.replaceAll("\\'", "'"));
   }
 
   /** Consumes a closing quote, which must be followed by whitespace or the end of the line. */
@@ -142,13 +118,12 @@ function endsWord(letter: string): boolean {
   return letter === '' || letter === ' ' || letter === '\n' || letter === '\r' || letter === '\t';
 }
 
-function isHexPair(text: string): boolean {
-  return text.length === 2 && isHexDigit(text[0]) && isHexDigit(text[1]);
-}
-
-function isHexDigit(letter: string): boolean {
-  const lower = asciiLower(letter);
-  return (lower >= '0' && lower <= '9') || (lower >= 'a' && lower <= 'f');
+function unescaped(text: string): string {
+  return text.replace(/\\(?:x[0-9a-fA-F]{2}|.)/gs, (sequence) =>
+    sequence.length === 4
+      ? String.fromCharCode(Number.parseInt(sequence.slice(2), 16))
+      : (escapes.get(sequence[1]) ?? sequence[1]),
+  );
 }
 
 /** Splits `--option=value` into its two words. Any other word is returned alone. */

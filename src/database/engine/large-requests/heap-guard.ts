@@ -4,6 +4,7 @@
  * heap.
  */
 import type { HeapUse } from '../../../storage/keyspace/heap-use.ts';
+import type { Context } from '../context.ts';
 import { fail } from '../reply-error.ts';
 
 /** What `HeapUse` charges for one name, without its text. */
@@ -14,6 +15,16 @@ const uncheckedCountMax = 1024;
 const parsedBytes = 576;
 const resultStepBytes = 1024 * 1024;
 const mergingShare = 1 / 16;
+const lineCosts = { line: 1024, word: 128, character: 16 };
+const uncheckedTextBytesMax = 1024 * 1024;
+/** A string's header, and its slot in an array. */
+const stringBytes = 24;
+/** A handler often makes a second string, such as the name in lower case. */
+const textCopies = 2;
+
+export const noDefinitionRoom =
+  'no room for more definitions: users, scripts, functions, indexes, dictionaries and settings ' +
+  'are limited to 1/4 of the JavaScript heap (raise --max-old-space-size)';
 
 /** Call it before keeping `count` names, such as channels or watched keys. */
 export function requireHeap(heap: HeapUse, count: number): void {
@@ -38,6 +49,30 @@ export function requireHeapBytes(heap: HeapUse, bytes: number): void {
   fail(
     'ERR too many arguments: the JavaScript heap has no room for them (raise --max-old-space-size)',
   );
+}
+
+/** Call it before reading the arguments as strings. Many of the longest names fill a heap. */
+export function requireHeapForText({ args, engine, session }: Context): void {
+  const bytes = textCopies * (args.end(args.count - 1) - args.start(0) + args.count * stringBytes);
+  if (bytes > uncheckedTextBytesMax && !session.repeats) requireHeapBytes(engine.heapUse, bytes);
+}
+
+/** Call it before a client's command adds `bytes` to the definitions (`heap-use.ts`). */
+export function requireDefinitionRoom(
+  { engine, session }: Pick<Context, 'engine' | 'session'>,
+  bytes: number,
+): void {
+  if (!session.repeats && !engine.heapUse.admitsDefinition(bytes)) fail(`ERR ${noDefinitionRoom}`);
+}
+
+/**
+ * Estimates the heap for a line of the configuration file. A rewrite quotes the line, and then
+ * parses both the old file and the new one.
+ */
+export function lineBytes(text: string): number {
+  let bytes = lineCosts.line + lineCosts.character * text.length;
+  for (let at = 0; at < text.length; at++) if (text[at] === ' ') bytes += lineCosts.word;
+  return bytes;
 }
 
 /**

@@ -13,6 +13,7 @@ export const blockingUsMin = 100_000;
 const entriesMax = 64;
 const keysMax = 3;
 const keyBytesMax = 64;
+const nameBytesMax = 256;
 
 const positions = new KeyPositions();
 
@@ -41,7 +42,8 @@ export class BlockerLog {
       value: time.us,
       words,
       address: carrier.remoteAddress,
-      name,
+      // A slice would keep the whole name in memory.
+      name: [...name.slice(0, nameBytesMax)].join(''),
     });
     if (this.entries.length > entriesMax) this.entries.shift();
   }

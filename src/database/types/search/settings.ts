@@ -10,16 +10,27 @@ export type SearchSettings = Readonly<ReturnType<typeof read>>;
 const cache = new WeakMap<Config, SearchSettings>();
 
 export function searchSettings(ctx: Pick<Context, 'engine'>): SearchSettings {
-  const { config } = ctx.engine;
+  const { config, heapUse } = ctx.engine;
   if (!cache.has(config)) {
     const names = Object.keys(searchDirectives) as DirectiveName[];
-    config.watch(names, () => cache.set(config, read(config)));
+    config.watch(names, () => cache.set(config, read(config, heapUse.limitBytes)));
   }
   return cache.get(config)!;
 }
 
-function read(config: Config) {
+/**
+ * A document is tokenized on the heap, after its key has been written. The limit depends only on
+ * the heap's size, so that a restart indexes the same documents.
+ */
+function termsMaxOf(heapLimitBytes: number): number {
+  const heapMb = heapLimitBytes / 2 ** 20;
+  return heapMb >= 256 ? 1_000_000 : Math.floor(heapMb) * 1500;
+}
+
+function read(config: Config, heapLimitBytes: number) {
   return {
+    /** The most different terms, or tags of one field, in a document. */
+    termsMax: termsMaxOf(heapLimitBytes),
     defaultDialect: config.integer('search-default-dialect'),
     /** 0 selects the longest allowed timeout, `timeoutMsMax` in query/limits.ts. */
     timeoutMs: config.integer('search-timeout'),

@@ -80,7 +80,7 @@ export class SettingsMaker {
       return failed('the change is invalid');
     if (kind === 'acl|setuser' || kind === 'acl|setrole') return this.#setRules(change);
     if (kind !== 'acl|load') return this.#repeatedReply(change) ?? runCommand(server, kind, words);
-    const users = server.engine.acl.users.readFile(fileLines(words[1]), words[0]);
+    const users = server.engine.acl.readFile(fileLines(words[1]), words[0]);
     if (typeof users === 'string') return failed(users);
     server.engine.acl.replaceAll(server.engine.sessions, users, raft.applier.session);
     return ok;

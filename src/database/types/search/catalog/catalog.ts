@@ -15,6 +15,7 @@ import {
   type AuxiliaryState,
   auxiliaryKind,
   type DerivedIndex,
+  definedBytesOf,
   type ModuleItem,
 } from '../../../../storage/keyspace/auxiliary.ts';
 import type { Keyspace } from '../../../../storage/keyspace/keyspace.ts';
@@ -63,11 +64,15 @@ export interface IndexEntry extends StoredIndex {
   indexingUs: number;
   /** What the definition and the synonyms add to the catalog's `textBytes`. */
   textBytes: number;
+  /** The same for its `definedBytes`. */
+  definedBytes: number;
 }
 
 /** The estimated heap sizes of an empty index and of each of its fields. */
 const indexBytes = 8192;
 const fieldBytes = 512;
+/** The same for a field with documents, whose structures keep their data outside the heap. */
+const builtFieldBytes = 2048;
 /** The estimated heap size of a string, without its characters. */
 const stringBytes = 32;
 
@@ -89,6 +94,9 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   version = 0;
   /** The memory of the strings in all definitions, aliases and synonyms. */
   textBytes = 0;
+  definedBytes = 0;
+  /** The failed keys that all indexes list together. */
+  readonly listedFailures = { count: 0 };
   readonly #directories = new Map<number, Directory>();
   readonly #keyspace: Keyspace;
   readonly #cursors: Cursors;
@@ -158,13 +166,14 @@ export class Catalog implements AuxiliaryState, KeyObserver {
       usedMs: undefined,
       indexingUs: 0,
       textBytes: 0,
+      definedBytes: 0,
     };
     const directory = this.#directories.get(database) ?? new Directory();
     this.#directories.set(database, directory);
     // A file can give one alias to two indexes. The first keeps it.
     for (const alias of entry.aliases) {
       if (directory.aliases.has(alias)) entry.aliases.delete(alias);
-      else this.textBytes += stringBytes + alias.length;
+      else this.#countAlias(alias, 1);
     }
     directory.add(entry);
     this.recount(entry);
@@ -173,11 +182,18 @@ export class Catalog implements AuxiliaryState, KeyObserver {
     return entry;
   }
 
-  /** Updates `textBytes` after a change to an index's fields or synonyms. */
+  /** Updates the sizes after a change to an index's fields or synonyms. */
   recount(entry: IndexEntry): void {
-    const bytes = definitionBytes(entry.definition) + entry.synonyms.bytes;
-    this.textBytes += bytes - entry.textBytes;
-    entry.textBytes = bytes;
+    const { definedBytes, textBytes } = sizesOf(entry);
+    this.textBytes += textBytes - entry.textBytes;
+    this.definedBytes += definedBytes - entry.definedBytes;
+    entry.textBytes = textBytes;
+    entry.definedBytes = definedBytes;
+  }
+
+  #countAlias({ length }: string, sign: 1 | -1): void {
+    this.textBytes += sign * (stringBytes + length);
+    this.definedBytes += sign * definedBytesOf(stringBytes + length, 1);
   }
 
   /** Gives an alias to an index, and takes it from any other. */
@@ -185,14 +201,14 @@ export class Catalog implements AuxiliaryState, KeyObserver {
     this.deleteAlias(entry.database, alias);
     entry.aliases.add(alias);
     this.#directories.get(entry.database)!.aliases.set(alias, entry);
-    this.textBytes += stringBytes + alias.length;
+    this.#countAlias(alias, 1);
   }
 
   /** Returns false if there is no such alias. */
   deleteAlias(database: number, alias: string): boolean {
     if (this.aliased(database, alias)?.aliases.delete(alias) !== true) return false;
     this.#directories.get(database)!.aliases.delete(alias);
-    this.textBytes -= stringBytes + alias.length;
+    this.#countAlias(alias, -1);
     return true;
   }
 
@@ -202,7 +218,8 @@ export class Catalog implements AuxiliaryState, KeyObserver {
       assert(this.has(entry), 'only an index of the catalog is dropped');
       this.#directories.get(entry.database)!.remove(entry);
       this.textBytes -= entry.textBytes;
-      for (const alias of entry.aliases) this.textBytes -= stringBytes + alias.length;
+      this.definedBytes -= entry.definedBytes;
+      for (const alias of entry.aliases) this.#countAlias(alias, -1);
       entry.subset = undefined;
       discardContent(entry);
     }
@@ -297,15 +314,22 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   }
 }
 
-/** Returns the memory of a definition's strings. */
-function definitionBytes(definition: IndexDefinition): number {
-  let bytes = 0;
+/** Returns what an index adds to the catalog, without its aliases. */
+export function sizesOf({
+  definition,
+  synonyms,
+}: Omit<StoredIndex, 'aliases'>): Pick<IndexEntry, 'definedBytes' | 'textBytes'> {
+  let textBytes = synonyms.bytes;
+  let strings = 2 * synonyms.count;
   for (const part of [definition, ...definition.fields]) {
     for (const value of Object.values(part).flat()) {
-      if (typeof value === 'string') bytes += stringBytes + value.length;
+      if (typeof value !== 'string') continue;
+      textBytes += stringBytes + value.length;
+      strings++;
     }
   }
-  return bytes;
+  const builtBytes = indexBytes + builtFieldBytes * definition.fields.length;
+  return { textBytes, definedBytes: builtBytes + definedBytesOf(textBytes, strings) };
 }
 
 /**

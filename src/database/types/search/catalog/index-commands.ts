@@ -4,10 +4,15 @@
  * As in Redis, these commands are propagated as lenient variants, such as FT._CREATEIFNX and
  * FT._DROPINDEXIFX. A lenient variant does nothing if the change has already been made.
  */
+
 import { asciiUpper } from '../../../../common/base/ascii.ts';
+import { definedBytesOf } from '../../../../storage/keyspace/auxiliary.ts';
 import type { Handler } from '../../../engine/command.ts';
 import type { Context } from '../../../engine/context.ts';
-import { requireFreeHeap, requireHeapBytes } from '../../../engine/large-requests/heap-guard.ts';
+import {
+  requireDefinitionRoom,
+  requireFreeHeap,
+} from '../../../engine/large-requests/heap-guard.ts';
 import { RequestBuilder } from '../../../engine/large-requests/request-builder.ts';
 import { fail, wrongArity } from '../../../engine/reply-error.ts';
 import { refuse, searchError } from '../errors.ts';
@@ -22,7 +27,7 @@ import type { StoredIndex } from '../storage/index-writer.ts';
 import { parseSchemaDump } from '../storage/schema-dump.ts';
 import { Synonyms } from '../text/synonyms.ts';
 import { contentOf, entryOf, immediateKeysMax, openIndex } from './access.ts';
-import type { IndexEntry } from './catalog.ts';
+import { type IndexEntry, sizesOf } from './catalog.ts';
 import { indexerOf, keysOf } from './indexer.ts';
 import { replyName } from './info.ts';
 import { checkMayWrite, checkTemporary, includesKey, writeTest } from './permissions.ts';
@@ -77,20 +82,20 @@ function succeed(ctx: Context, name: string): void {
 }
 
 /**
- * Throws a reply error if adding the command's arguments and `extraBytes` to the definitions would
- * exceed `textMegabytesMax`.
+ * Throws a reply error if the definitions have no room for the command's arguments, or for
+ * `extraBytes` more of text. `definedBytes` is the growth of the heap's account, if it is known.
  */
-function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0): void {
+function checkDefinitionSize(ctx: Context, extraBytes = 0, definedBytes?: number): void {
+  const { args, engine, session } = ctx;
   if (session.repeats) return;
-  requireFreeHeap(engine.heapUse, args.count);
   const addedBytes = args.end(args.count - 1) - args.start(1) + extraBytes;
-  requireHeapBytes(engine.heapUse, addedBytes);
   if (indexerOf(engine).catalog.textBytes + addedBytes > textMegabytesMax * 2 ** 20) {
     refuse(
       'LIMIT_OVER',
       `Index definitions, aliases and synonyms are limited to ${textMegabytesMax} MiB in total`,
     );
   }
+  requireDefinitionRoom(ctx, definedBytes ?? definedBytesOf(addedBytes, 3 * args.count));
 }
 
 /** Call it before parsing, which compiles the paths. */
@@ -167,7 +172,8 @@ function addIndex(ctx: Context, stored: StoredIndex): void {
   const { catalog } = indexer;
   if (catalog.entries.length >= indexesMax)
     refuse('LIMIT_OVER', `A server is limited to ${indexesMax} indexes`);
-  checkDefinitionSize(ctx, stored.synonyms.bytes);
+  const aliasBytes = definedBytesOf([...stored.aliases].join('').length, 2 * stored.aliases.size);
+  checkDefinitionSize(ctx, stored.synonyms.bytes, sizesOf(stored).definedBytes + aliasBytes);
   // The definition may have come with FT._SYNC, which change-permissions.ts does not see.
   checkTemporary(ctx, definition);
   indexer.settle();
@@ -194,7 +200,7 @@ function alter(ctx: Context, form: Form): void {
   }
   checkPaths(ctx);
   const definition = withFields(entry.definition, words);
-  checkDefinitionSize(ctx);
+  checkDefinitionSize(ctx, 0, sizesOf({ ...entry, definition }).definedBytes - entry.definedBytes);
   indexerOf(ctx.engine).settle();
   entry.definition = definition;
   indexerOf(ctx.engine).catalog.recount(entry);

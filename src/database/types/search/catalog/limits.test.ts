@@ -71,3 +71,18 @@ test('definitions are refused before they are too large to save', () => {
   assert.equal(ask('FT.DROPINDEX idx'), 'OK');
   assert.equal(ask('FT.CREATE', `${group}2`, 'SCHEMA', 't', 'TAG'), 'OK');
 });
+
+slowTest('all indexes together list a limited number of failed keys', () => {
+  const { ask } = openSearch();
+  const names = Array.from({ length: 10 }, (_, i) => `i${i}`);
+  const listed = (): number =>
+    JSON.stringify(names.map((name) => ask(`FT.INFO ${name} FAILURES`))).match(/bad\d/g)!.length;
+  for (let round = 0; round < 2; round++) {
+    for (const name of names) ask(`FT.CREATE ${name} SCHEMA n NUMERIC`);
+    for (let i = 0; i < 1000; i++) ask(`HSET bad${i} n v`);
+    ask('FT.SEARCH i0 *');
+    assert.ok(Math.abs(listed() - 5000) <= 50, `${listed()}`);
+    for (const name of names) ask(`FT.DROPINDEX ${name} DD`);
+    for (let i = 0; i < 1000; i++) ask(`DEL bad${i}`);
+  }
+});

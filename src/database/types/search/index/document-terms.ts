@@ -8,12 +8,11 @@ import { tokenize } from '../text/tokenizer.ts';
 import type { Dictionary } from './dictionary.ts';
 import { writeVarint } from './varints.ts';
 
-const termsMax = 1_000_000;
 /**
- * The maximum number of term occurrences in a document. One word can produce many occurrences,
- * through synonym groups or because several fields have the same path.
+ * The limit on term occurrences in a document, as a multiple of `termsMax`. One word can produce
+ * many occurrences, through synonym groups or because several fields have the same path.
  */
-const occurrencesMax = 10_000_000;
+const occurrencesPerTermMax = 10;
 /** A stem counts less than the word itself. */
 const stemWeight = 0.2;
 const frequencyMax = 2 ** 30;
@@ -61,6 +60,8 @@ export class DocumentTerms {
    * are dropped.
    */
   get excess(): string | undefined {
+    const { termsMax } = this.#settings;
+    const occurrencesMax = termsMax * occurrencesPerTermMax;
     if (this.#terms.size >= termsMax) return `${termsMax} different terms`;
     return this.#occurrences > occurrencesMax ? `${occurrencesMax} terms` : undefined;
   }

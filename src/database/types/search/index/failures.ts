@@ -19,6 +19,8 @@ export interface FailureCount {
 }
 
 const listedMax = 1000;
+/** Beyond this total over all indexes, an index can only replace its own keys. */
+const listedTotalMax = 5000;
 const textBytesMax = 512;
 /** The estimated heap size of a listed failure. */
 const failureBytes = 400;
@@ -28,6 +30,11 @@ export class Failures {
   /** The keys that failed to be indexed and have not changed since, oldest first. */
   readonly listed = new Map<string, Failure>();
   readonly #byField: FailureCount[] = [];
+  readonly #listedTotal: { count: number };
+
+  constructor(listedTotal: { count: number }) {
+    this.#listedTotal = listedTotal;
+  }
 
   get bytes(): number {
     return this.listed.size * failureBytes;
@@ -44,13 +51,26 @@ export class Failures {
       counter.count++;
       counter.last = failure;
     }
+    if (!this.listed.has(failure.key)) this.#listedTotal.count++;
     this.listed.set(failure.key, failure);
-    if (this.listed.size > listedMax) this.listed.delete(this.listed.keys().next().value!);
+    const { size } = this.listed;
+    if (size > listedMax || (size > 1 && this.#listedTotal.count > listedTotalMax)) {
+      this.#unlist(this.listed.keys().next().value!);
+    }
   }
 
   /** Removes a key from the list. Called when the key is changed or deleted. */
   forget(key: string): void {
-    if (this.listed.size > 0) this.listed.delete(shortened(key));
+    if (this.listed.size > 0) this.#unlist(shortened(key));
+  }
+
+  close(): void {
+    this.#listedTotal.count -= this.listed.size;
+    this.listed.clear();
+  }
+
+  #unlist(key: string): void {
+    if (this.listed.delete(key)) this.#listedTotal.count--;
   }
 }
 

@@ -54,7 +54,7 @@ export class FieldStore {
     );
   }
 
-  parse(input: FieldInput): ParsedField | IndexingFailure {
+  parse(input: FieldInput, tagsMax: number): ParsedField | IndexingFailure {
     const { field } = this;
     if (!field.isIndexed && !field.isSortable) return {};
     if (field.type === 'NUMERIC') {
@@ -64,7 +64,7 @@ export class FieldStore {
     if (field.type !== 'TEXT' && field.type !== 'TAG') return this.#parseValue(input);
     const values = textsOf(input, field.type);
     if (values instanceof IndexingFailure) return values;
-    const texts = field.type === 'TAG' ? tagsOf(values, field) : values;
+    const texts = field.type === 'TAG' ? tagsOf(values, field, tagsMax) : values;
     if (texts instanceof IndexingFailure) return texts;
     const [first] = field.isSortable ? values : [];
     const sortText = first === undefined || field.isUnnormalized ? first : foldForSorting(first);

@@ -11,7 +11,6 @@ import { type FieldInput, IndexingFailure, type JsonMatch } from './field-index.
  * JavaScript heap.
  */
 const textBytesMax = 16 * 1024 * 1024;
-const tagsMax = 1_000_000;
 const quotedBytesMax = 128;
 
 const tooLong = new IndexingFailure('LIMIT_OVER', `The field is longer than ${textBytesMax} bytes`);
@@ -56,7 +55,11 @@ export function numbersOf(input: FieldInput): number[] | IndexingFailure {
   return wrong === undefined ? (elements as number[]) : wrongType(wrong, 'NUMERIC');
 }
 
-export function tagsOf(texts: readonly string[], field: TagField): string[] | IndexingFailure {
+export function tagsOf(
+  texts: readonly string[],
+  field: TagField,
+  tagsMax: number,
+): string[] | IndexingFailure {
   const { indexesEmpty, isCaseSensitive, separator } = field;
   const tags: string[] = [];
   for (const text of texts) {

@@ -12,7 +12,7 @@ import type { IndexChecksum } from '../../../../storage/keyspace/auxiliary.ts';
 import type { Keyspace } from '../../../../storage/keyspace/keyspace.ts';
 import { firstExpiryMs } from '../../../../storage/values/timed-root.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';
-import type { IndexEntry } from '../catalog/catalog.ts';
+import { catalogOf, type IndexEntry } from '../catalog/catalog.ts';
 import type { Field, IndexDefinition, NumericField, TagField } from '../schema/definition.ts';
 import type { SearchSettings } from '../settings.ts';
 import { IndexAnalyzer } from '../text/analyzer.ts';
@@ -40,7 +40,7 @@ export class SearchIndex implements IndexReader {
   readonly documents: DocumentTable;
   readonly terms: Dictionary;
   readonly stores: FieldStore[] = [];
-  readonly failures = new Failures();
+  readonly failures: Failures;
   readonly sweeper: Sweeper;
   /** Bit n is set if dialect n was used. */
   dialects = 0;
@@ -69,6 +69,7 @@ export class SearchIndex implements IndexReader {
     const { definition } = entry;
     const { hasher } = keyspace;
     this.#entry = entry;
+    this.failures = new Failures(catalogOf(keyspace).listedFailures);
     this.#keyspace = keyspace;
     this.#document = new KeyDocument(keyspace, definition);
     this.#filter = definition.filter === undefined ? undefined : new IndexFilter(definition.filter);
@@ -199,6 +200,7 @@ export class SearchIndex implements IndexReader {
     // The server starts an incremental garbage collection if this counter is large.
     this.#keyspace.arena.droppedBytes += this.pool.residentBytes + this.documents.bytes;
     this.isClosed = true;
+    this.failures.close();
     for (const { index } of this.stores) index?.close?.();
   }
 
@@ -250,7 +252,7 @@ export class SearchIndex implements IndexReader {
     const terms = new DocumentTerms(this.analyzer, settings, document.language);
     const parsed: (ParsedField | undefined)[] = [];
     for (const store of stores) {
-      const value = this.#parse(store, terms);
+      const value = this.#parse(store, terms, settings.termsMax);
       if (value instanceof IndexingFailure) {
         this.failures.add(key, store.field, value);
         return false;
@@ -274,12 +276,16 @@ export class SearchIndex implements IndexReader {
     return true;
   }
 
-  #parse(store: FieldStore, terms: DocumentTerms): ParsedField | IndexingFailure | undefined {
+  #parse(
+    store: FieldStore,
+    terms: DocumentTerms,
+    termsMax: number,
+  ): ParsedField | IndexingFailure | undefined {
     const { field } = store;
     let parsed: ParsedField | IndexingFailure | undefined;
     try {
       const input = this.#document.input(field.path);
-      parsed = input === undefined ? undefined : store.parse(input);
+      parsed = input === undefined ? undefined : store.parse(input, termsMax);
     } catch (error) {
       // Evaluating a JSON path throws if the evaluation exceeds a limit.
       if (error instanceof ReplyError) return new IndexingFailure('GENERIC', error.text);

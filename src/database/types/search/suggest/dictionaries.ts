@@ -6,7 +6,11 @@
  */
 import { latin1, latin1Bytes } from '../../../../common/base/bytes.ts';
 import { Checksum } from '../../../../common/base/checksum.ts';
-import type { AuxiliaryState, ModuleItem } from '../../../../storage/keyspace/auxiliary.ts';
+import {
+  type AuxiliaryState,
+  definedBytesOf,
+  type ModuleItem,
+} from '../../../../storage/keyspace/auxiliary.ts';
 
 /**
  * The total size of the dictionaries is limited, because they are on the JavaScript heap and are
@@ -19,8 +23,13 @@ const termsPerCommand = 64;
 
 export class Dictionaries implements AuxiliaryState {
   heapBytes = 0;
+  #termCount = 0;
   readonly #byName = new Map<string, Set<string>>();
   #checksum = 0;
+
+  get definedBytes(): number {
+    return definedBytesOf(this.heapBytes, this.#termCount);
+  }
 
   get names(): string[] {
     return [...this.#byName.keys()];
@@ -41,6 +50,7 @@ export class Dictionaries implements AuxiliaryState {
     }
     if (terms.has(term)) return false;
     terms.add(term);
+    this.#termCount++;
     this.#checksum ^= new Checksum().text(name).text(term).value;
     this.heapBytes += termOverheadBytes + term.length;
     return true;
@@ -51,6 +61,7 @@ export class Dictionaries implements AuxiliaryState {
     const terms = this.#byName.get(name);
     if (!terms?.delete(term)) return false;
     this.#checksum ^= new Checksum().text(name).text(term).value;
+    this.#termCount--;
     this.heapBytes -= termOverheadBytes + term.length;
     if (terms.size === 0) {
       this.#byName.delete(name);
@@ -90,6 +101,7 @@ export class Dictionaries implements AuxiliaryState {
   clear(): void {
     this.#byName.clear();
     this.heapBytes = 0;
+    this.#termCount = 0;
     this.#checksum = 0;
   }
 

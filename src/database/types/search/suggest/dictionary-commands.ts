@@ -1,8 +1,8 @@
 /** FT.DICTADD, FT.DICTDEL and FT.DICTDUMP. */
 
-import { auxiliaryKind } from '../../../../storage/keyspace/auxiliary.ts';
+import { auxiliaryKind, definedBytesOf } from '../../../../storage/keyspace/auxiliary.ts';
 import type { Context } from '../../../engine/context.ts';
-import { requireHeapBytes } from '../../../engine/large-requests/heap-guard.ts';
+import { requireDefinitionRoom } from '../../../engine/large-requests/heap-guard.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import {
   type Dictionaries,
@@ -39,7 +39,8 @@ function dictadd(ctx: Context): void {
   if (bytes > dictionaryBytesMax) {
     fail(`ERR dictionaries would need more than ${dictionaryBytesMax} bytes of memory`);
   }
-  if (!ctx.session.repeats) requireHeapBytes(ctx.engine.heapUse, bytes - dictionaries.heapBytes);
+  const added = terms.filter((term) => !known?.has(term)).length;
+  requireDefinitionRoom(ctx, definedBytesOf(bytes - dictionaries.heapBytes, added));
   replyChanges(ctx, terms.filter((term) => dictionaries.add(name, term)).length);
 }
 

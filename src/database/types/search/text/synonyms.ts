@@ -10,6 +10,8 @@ export class Synonyms {
   /** The group IDs of each case-folded term. */
   readonly groups = new Map<string, string[]>();
   bytes = 0;
+  /** The number of pairs of a term and a group. */
+  count = 0;
   /**
    * For terms with many groups, the group IDs are also stored in a set. This speeds up the check
    * for duplicates, so that loading the groups takes linear time.
@@ -31,6 +33,7 @@ export class Synonyms {
     if (set !== undefined) set.add(group);
     else if (groups.length > searchedGroupsMax) this.#sets.set(term, new Set(groups));
     this.groups.set(term, groups);
+    this.count++;
     this.bytes += entryBytes + term.length + group.length;
   }
 }

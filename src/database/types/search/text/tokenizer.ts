@@ -3,7 +3,9 @@
  * backslash makes the next character part of the word. Control characters, including line breaks,
  * are removed from words and do not separate them.
  */
+
 import { byteText, isUnicode, unicodeText } from '../../../../common/base/byte-text.ts';
+import { latin1, latin1Bytes } from '../../../../common/base/bytes.ts';
 import type { Token } from './analysis.ts';
 import { foldCase } from './case-folding.ts';
 import type { Language } from './languages.ts';
@@ -50,7 +52,20 @@ export function hasChinese(text: string): boolean {
 
 function normalize(word: string): string {
   const isClean = !/[^ -[\]-~\x80-\xff]/.test(word);
-  return foldCase(isClean ? word : word.replace(/\\(\\?)|[^ -~\x80-\xff]/g, '$1'));
+  return foldCase(isClean ? word : cleaned(word));
+}
+
+/** Removes escapes and control characters. `replace` would keep every match on the heap. */
+function cleaned(word: string): string {
+  const bytes = latin1Bytes(word);
+  let end = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at];
+    const isKept = byte === backslash ? bytes[at + 1] === backslash : byte >= 32 && byte !== 127;
+    if (isKept) bytes[end++] = byte;
+    if (isKept && byte === backslash) at++;
+  }
+  return latin1(bytes, 0, end);
 }
 
 let segmenter: Intl.Segmenter | undefined;
