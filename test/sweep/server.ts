@@ -2,7 +2,7 @@
  * A server process with a small heap, and a client for it. The client does not parse replies, which
  * would cost more than the commands: it sends a PING after the requests and reads up to its reply.
  */
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,19 +26,17 @@ const settings = `--bind 127.0.0.1 --enable-debug-command yes --repl-diskless-sy
 
 export class Server {
   readonly port: number;
-  readonly #process: ServerProcess;
+  readonly #command: readonly string[];
+  #process: ServerProcess;
 
   private constructor(options: ServerOptions, port: number, args: readonly string[]) {
     const { heapMb, nodeOptions = [`--max-old-space-size=${heapMb}`], program } = options;
     const directory = mkdtempSync(join(tmpdir(), 'starling-sweep-'));
-    const all = ['--port', `${port}`, '--save', '', ...settings.split(/\s+/), ...args];
-    if (args.includes('--sentinel')) {
-      writeFileSync(join(directory, 'sentinel.conf'), '');
-      all.unshift('sentinel.conf');
-    }
-    const command = [process.execPath, ...nodeOptions, program, ...all];
+    writeFileSync(join(directory, 'server.conf'), '');
+    const all = ['server.conf', '--port', `${port}`, '--save', '', ...settings.split(/\s+/)];
     this.port = port;
-    this.#process = new ServerProcess(command, { directory, ownsDirectory: true });
+    this.#command = [process.execPath, ...nodeOptions, program, ...all, ...args];
+    this.#process = this.#spawn(directory);
   }
 
   static async start(
@@ -47,9 +45,33 @@ export class Server {
     port?: number,
   ): Promise<Server> {
     const server = new Server(options, port ?? (await freePort()), args);
-    const isSentinel = args.includes('--sentinel');
-    await server.#process.line(isSentinel ? 'Sentinel ID is' : 'Ready to accept connections');
+    await server.#ready();
     return server;
+  }
+
+  /** Kills the server, and starts it again from the files that it has written. */
+  async restart(): Promise<void> {
+    const old = this.#process;
+    const directory = mkdtempSync(join(tmpdir(), 'starling-sweep-'));
+    old.signal('SIGKILL');
+    await old.end();
+    renameSync(old.directory, directory);
+    await old.stop();
+    // CONFIG REWRITE has recorded the former directory.
+    const file = join(directory, 'server.conf');
+    writeFileSync(file, readFileSync(file, 'latin1').replace(/^dir .*/m, ''), 'latin1');
+    this.#process = this.#spawn(directory);
+    await this.#ready();
+  }
+
+  #spawn(directory: string): ServerProcess {
+    const environment = { STARLING_WARM_UP: 'no' };
+    return new ServerProcess(this.#command, { directory, environment, ownsDirectory: true });
+  }
+
+  #ready(): Promise<void> {
+    const isSentinel = this.#command.includes('--sentinel');
+    return this.#process.line(isSentinel ? 'Sentinel ID is' : 'Ready to accept connections');
   }
 
   get log(): string {
@@ -84,16 +106,18 @@ export class Client {
     const timer = setTimeout(() => socket.destroy(new Error('no reply')), silenceMsMax);
     const chunks: Buffer[] = [];
     try {
-      for (let tail = ''; !tail.endsWith(markerReply); timer.refresh()) {
+      // Invalidation messages can follow the marker.
+      for (let tail = Buffer.alloc(0); !tail.includes(markerReply); timer.refresh()) {
         const { done, value } = await this.#chunks.next();
         if (done) throw new Error('the connection was closed');
         chunks.push(value);
-        tail = tail.slice(-markerReply.length) + value.subarray(-markerReply.length);
+        tail = Buffer.concat([tail.subarray(-markerReply.length), value]);
       }
     } finally {
       clearTimeout(timer);
     }
-    return Buffer.concat(chunks).subarray(0, -markerReply.length);
+    const bytes = Buffer.concat(chunks);
+    return bytes.subarray(0, bytes.lastIndexOf(markerReply));
   }
 
   /** Sends requests whose replies may never come. */

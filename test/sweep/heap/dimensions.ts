@@ -5,8 +5,12 @@
 import type { Family } from '../template.ts';
 
 const library = "FUNCTION LOAD #!lua~name=l$U\\nredis.register_function('f$U',function()~end)";
+const keeper = "#!lua~name=l\\nlocal~t={}~redis.register_function('f',function(k,a)~t[a[1]]=a~end)";
 const indexed = 'FT.CREATE i SCHEMA t TEXT ; HSET a t a & HSET b t b';
 const denied = 'ACL SETUSER u on nopass +PING +GET +PUBLISH ; AUTH u p';
+const everything =
+  `ACL SETUSER u$U & AUTH v$U p & SCRIPT LOAD return~'$U' & ${library} & WATCH k$U &
+  TS.CREATE s$U CHUNK_SIZE 48 LABELS a v$U & FT.DICTADD d t$U`.replace(/\s+/g, ' ');
 
 export const dimensions: Readonly<Record<string, Family>> = {
   clients: {
@@ -28,7 +32,7 @@ export const dimensions: Readonly<Record<string, Family>> = {
     inputs: `
       PSUBSCRIBE p$U
       WATCH k$U
-      CLIENT TRACKING ON BCAST PREFIX $U:
+      CLIENT TRACKING ON BCAST ( PREFIX #$U: )
       CLIENT TRACKING ON ; GET k$U
       HIMPORT PREPARE n$U f
       REPLCONF capa c$U`,
@@ -46,14 +50,23 @@ export const dimensions: Readonly<Record<string, Family>> = {
       EVAL return~redis.error_reply(ARGV[1]) 0 E$U~a
       HOTKEYS START METRICS 2 CPU NET COUNT 64 ; SET k$U v`,
   },
+  settings: {
+    fixtures: {},
+    inputs: `
+      CONFIG SET save 9<~9~9>~9
+      CONFIG SET latency-tracking-info-percentiles <1~>1
+      CONFIG SET masterauth v$U masteruser v$U replica-announce-ip v$U
+      CONFIG SET masterauth <\\n>v`,
+  },
   access: {
     fixtures: {},
     inputs: `
       ACL SETUSER u$U
-      ACL SETUSER u &c$U
-      ACL SETUSER u >p$U
-      ACL SETUSER u (&c$U)
-      ACL SETUSER u +SELECT|$U
+      ACL SETUSER u ( &c#$U )
+      ACL SETUSER u ( >p#$U )
+      ACL SETUSER u ( (&c#$U) )
+      ACL SETUSER u (<&c#~>&d)
+      ACL SETUSER u$U ( +SELECT|#$U )
       ACL SETROLE r$U +GET`,
   },
   scripts: {
@@ -65,7 +78,9 @@ export const dimensions: Readonly<Record<string, Family>> = {
       SCRIPT LOAD local~k~<k=ARGV[1]..1~>
       EVAL local~k~<k=ARGV[1]..1~> 0
       EVAL local~t={}~for~i=1,1e9~do~t[i]={}~end 0 & PING $U
-      ${library}`,
+      ${library}
+      FUNCTION LOAD #!lua~name=l$U\\nredis.register_function('f$U',function(k)~<k=k..1~>end)
+      FUNCTION LOAD ${keeper} ; FCALL f 0 v$U`,
   },
   types: {
     fixtures: {},
@@ -75,7 +90,7 @@ export const dimensions: Readonly<Record<string, Family>> = {
       XADD s IDMP p$U i * f v
       JSON.SET j $ {"a":[1]} ; JSON.GET j $.a ; JSON.GET j $[?(<@.a==1||>@)]
       TS.QUERYINDEX a=b ; TS.CREATE s$U CHUNK_SIZE 48 LABELS a v$U
-      TS.CREATE s ; TS.CREATE d$U CHUNK_SIZE 48 & TS.CREATERULE s d$U AGGREGATION sum 1`,
+      TS.CREATE s$U CHUNK_SIZE 48 & TS.CREATE d$U CHUNK_SIZE 48 & TS.CREATERULE s$U d$U AGGREGATION sum 1`,
   },
   search: {
     fixtures: {},
@@ -83,16 +98,26 @@ export const dimensions: Readonly<Record<string, Family>> = {
       FT.CREATE i$U PREFIX 1 p$U SCHEMA t TEXT
       FT.CREATE i ON JSON SCHEMA $.a AS a TAG & JSON.SET j $ {"a":"b"} & FT.DROPINDEX i
       FT.CREATE i SCHEMA t TEXT ; FT.ALIASADD a$U i
-      FT.CREATE i SCHEMA t TEXT ; FT.ALTER i SCHEMA ADD f$U TAG
+      FT.CREATE i SCHEMA t TEXT ; FT.ALTER i SCHEMA ADD ( f#$U TAG )
       FT.CREATE i SCHEMA t TEXT ; FT.SYNUPDATE i g$U SKIPINITIALSCAN t$U
       FT.CREATE i SCHEMA t TEXT g TAG SORTABLE ; HSET k$U t w$U g v$U
       FT.CREATE i SCHEMA n NUMERIC ; HSET k$U n v$U
       ${indexed} ; FT.AGGREGATE i * PARAMS 2 p v$U WITHCURSOR COUNT 1
-      FT.DICTADD d$U t`,
+      FT.CREATE i SCHEMA t TEXT WITHSUFFIXTRIE PHONETIC dm:en ; HSET k t w$U & FT.SEARCH i w$U
+      FT.CREATE i ON JSON SCHEMA $.a AS a TEXT ; JSON.SET k$U $ {"a":"v$U"}
+      FT.CREATE i$U PREFIX 1 k$U SCHEMA n NUMERIC t TEXT g TAG & HSET k$U t w g v n 1
+      FT.DICTADD d$U t
+      FT.DICTADD d t$U`,
+  },
+  together: {
+    fixtures: {},
+    inputs: `generous ; TS.QUERYINDEX a=b ; ${everything}`,
   },
   topologies: {
     mode: 'sentinel',
     fixtures: {},
-    inputs: 'SENTINEL SET group rename-command c$U d',
+    inputs: `
+      SENTINEL SET group ( rename-command c#$U d )
+      SENTINEL MONITOR g$U 127.0.0.1 $P 1`,
   },
 };

@@ -1,6 +1,7 @@
 /**
  * Repeats each variant of a step for as long as the server's heap grows, and checks that the server
- * then still serves. It does not matter whether the server refuses, trims or keeps nothing.
+ * then still serves, reports, saves and restarts. It does not matter whether the server refuses,
+ * trims or keeps nothing.
  *
  * The steps of an input run in order, so each one finds the state that the earlier ones made. The
  * step `generous` raises the length of every log, and makes every command qualify for it.
@@ -11,12 +12,16 @@ import { text } from 'node:stream/consumers';
 import { modes } from '../modes.ts';
 import { Client, Server, type ServerOptions } from '../server.ts';
 import { encode, type Family, fixturesOf, stepsOf } from '../template.ts';
-import { size, type Variant, variantsOf } from './variants.ts';
+import { reportsOf } from './reports.ts';
+import { floodsOf, size, type Variant, variantsOf } from './variants.ts';
 
 /** Less growth than this in one round is noise, such as compiled code. */
 const noiseBytes = 100 * 1024;
-/** A server that has grown by more than this is replaced before the next variant. */
-const spentBytes = 8 * 1024 * 1024;
+/** A server that has grown by more than this is restarted, and then replaced. */
+const spentBytes = 4 * 1024 * 1024;
+const sampleShare = 0.02;
+/** A command that allocates less than this in total cannot fill the heap. */
+const harmlessBytes = 50_000_000;
 const dosesMax = 16;
 const connectionsMax = 16_000;
 const connectionsAtOnce = 200;
@@ -32,13 +37,15 @@ export interface Finding {
 
 export class Filler {
   readonly #options: ServerOptions;
+  readonly #isWanted: (variant: string) => boolean;
   #servers: Server[] = [];
   readonly #clients: Client[] = [];
   #client: Client | undefined;
   #previous: Buffer | undefined;
   #repetitions = 0;
 
-  constructor(options: ServerOptions) {
+  constructor(options: ServerOptions, isWanted: (variant: string) => boolean) {
+    this.#isWanted = isWanted;
     const { heapMb, nodeOptions = [`--max-old-space-size=${heapMb}`] } = options;
     const probe = ['--expose-gc', `--import=${new URL('probe.js', import.meta.url)}`];
     this.#options = { ...options, nodeOptions: [...nodeOptions, ...probe] };
@@ -61,16 +68,27 @@ export class Filler {
       if (isMarked ? at < steps.length - 1 : unrepeatable.test(steps[at])) continue;
       if (steps[at] === 'generous') continue;
       await reach(at);
-      const variants = variantsOf(steps[at].replace('$P', `${this.#servers.at(-1)?.port}`));
-      if (variants.length === 0 || (!isMarked && (await this.#keepsNothing(variants)))) continue;
-      for (let i = 0; i < variants.length; i++) {
+      const step = (): string => steps[at].replace('$P', `${this.#servers.at(-1)?.port}`);
+      const repeated = variantsOf(step()).filter(({ name }) => this.#isWanted(name));
+      const isQuiet = !isMarked && (await this.#keepsNothing(repeated));
+      const variants = (): Variant[] => [
+        ...(isQuiet ? [] : variantsOf(step())),
+        ...floodsOf(step()),
+      ];
+      for (let i = 0; i < variants().length; i++) {
+        if (!this.#isWanted(variants()[i].name)) continue;
         await reach(at);
-        const port = `${this.#servers.at(-1)?.port}`;
-        const finding = await this.#fill(variantsOf(steps[at].replace('$P', port))[i]);
+        const { dose, name } = variants()[i];
+        const sample = floodsOf(step(), sampleShare).find((flood) => flood.name === name);
+        if (dose === 0 && !isMarked && (await this.#allocatesLittle(sample!))) continue;
+        await reach(at);
+        const finding = await this.#fill(variants()[i]);
         if (finding !== undefined) yield finding;
       }
     }
-    await this.stop();
+    // A start costs more than most inputs of the command sweep, which can share a server.
+    if (isMarked) await this.stop();
+    else if (this.#servers.length > 0) await this.#exchange(encode('RESET & FLUSHALL', 0));
   }
 
   /** Returns the failures that the servers logged. */
@@ -102,6 +120,7 @@ export class Filler {
 
   /** Tries all variants with one measurement, because most steps keep nothing. */
   async #keepsNothing(variants: readonly Variant[]): Promise<boolean> {
+    if (variants.length === 0) return true;
     try {
       // The first round also loads and compiles code.
       for (let round = 0, before = await this.#measure(); round < 2; round++) {
@@ -110,7 +129,7 @@ export class Filler {
         if (after - before < noiseBytes) return true;
         before = after;
       }
-      if ((await this.#measure()) < 3 * spentBytes) return false;
+      if ((await this.#measure()) < 6 * spentBytes) return false;
     } catch {
       // The variants now run one by one, which shows the one that failed.
     }
@@ -118,27 +137,53 @@ export class Filler {
     return false;
   }
 
+  /** Most commands work on bytes, and would only waste time on a request of the full size. */
+  async #allocatesLittle(sample: Variant): Promise<boolean> {
+    try {
+      const before = await this.#measure('allocated');
+      await this.#repeat(sample, 1);
+      return (await this.#measure('allocated')) - before < sampleShare * harmlessBytes;
+    } catch {
+      await this.stop();
+      return false;
+    }
+  }
+
   async #fill(variant: Variant): Promise<Finding | undefined> {
+    let stage = 'filling';
     try {
       const startBytes = await this.#measure();
       let heapBytes = startBytes;
       for (let doses = 1, before = 0; heapBytes - before >= noiseBytes; doses *= 2) {
-        before = heapBytes;
-        await this.#repeat(variant, variant.dose * Math.min(doses, dosesMax));
+        before = variant.dose === 0 ? Number.POSITIVE_INFINITY : heapBytes;
+        await this.#repeat(variant, variant.dose * Math.min(doses, dosesMax) || 1);
         heapBytes = await this.#measure();
       }
       // The server may have no room for another client.
       for (const client of this.#clients.splice(0, connectionsAtOnce)) client.close();
       await this.#measure();
-      this.#client?.close();
-      this.#client = new Client(this.#servers[0]);
-      assert.equal(await this.#client.run('PING'), '+PONG\r\n');
+      const client = await this.#connect();
       if (heapBytes - startBytes < spentBytes) return undefined;
+      stage = 'reports';
+      await client.run((await reportsOf(client)).join(' & '));
+      stage = 'restart';
+      this.#disconnect();
+      await this.#servers[0].restart();
+      await (await this.#connect()).run('FT.SEARCH i * & INFO everything');
       await this.stop();
       return { variant: variant.name, heapBytes };
     } catch (error) {
-      return { variant: variant.name, failure: `${error} ${await this.stop()}` };
+      const reason = `${stage}: ${String(error).slice(-300)}`;
+      return { variant: variant.name, failure: `${reason} ${await this.stop()}` };
     }
+  }
+
+  /** Opens a connection that has none of the state of the others. */
+  async #connect(): Promise<Client> {
+    const client = new Client(this.#servers[0]);
+    this.#clients.push(client);
+    assert.equal(await client.run('PING'), '+PONG\r\n');
+    return client;
   }
 
   async #repeat({ connections, requests }: Variant, count: number): Promise<void> {
@@ -171,9 +216,9 @@ export class Filler {
   }
 
   /** Returns the largest heap of the servers. Fails if one of them has ended. */
-  async #measure(): Promise<number> {
+  async #measure(kind: 'live' | 'allocated' = 'live'): Promise<number> {
     const ports = this.#servers.map(({ log }) => Number(/Heap probe: (\d+)/.exec(log)?.[1]));
-    const sizes = await Promise.all(ports.map((port) => text(connect(port, '127.0.0.1'))));
+    const sizes = await Promise.all(ports.map((port) => text(connect(port, '127.0.0.1').end(kind))));
     assert.ok(!sizes.includes(''), 'the server ended');
     return Math.max(...sizes.map(Number));
   }
