@@ -20,6 +20,7 @@ import { deflateRaw } from 'node:zlib';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { declarationsOf } from './declarations.ts';
 import { deferredImports } from './deferred.ts';
+import { plainPrivateNames } from './private-names.ts';
 
 export interface EmbeddedParts {
   /** The directory of the compiled sources. */
@@ -77,7 +78,7 @@ async function serverProgram(parts: EmbeddedParts): Promise<Buffer> {
     footer: { js: 'return module.exports})' },
     // A script compiled with a code cache cannot use `import()`.
     supported: { 'dynamic-import': false },
-    plugins: [...plugins, deferredImports([entry])],
+    plugins: [...plugins, deferredImports([entry], [plainPrivateNames]), plainPrivateNames],
   });
   // Only comments contain other characters than ASCII.
   return Buffer.from(outputFiles[0].text.replace(/[^\0-\x7f]/g, '.'), 'latin1');
