@@ -91,7 +91,10 @@ function install(path: string, holder: string): Held | Failure | undefined {
     return found;
   });
   if (!(stats instanceof Failure)) {
-    return { isHeld: (now) => isInPlace(at(join(now, id)), stats), release: remove };
+    const socket = at(join(path, id));
+    const isHeld = (now: string): boolean =>
+      isInPlace(now === path ? socket : at(join(now, id)), stats);
+    return { isHeld, release: remove };
   }
   remove(prepared);
   return stats.code === 'ENOTEMPTY' || stats.code === 'EEXIST' ? undefined : stats;
