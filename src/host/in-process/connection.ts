@@ -24,6 +24,8 @@ export class InProcessConnection implements Connection {
   readonly remote: Address;
   readonly descriptor = -1;
   pendingBytes = 0;
+  /** If set, it provides a new inbox for each delivery, which the handler may keep. */
+  allocate: ((length: number) => Uint8Array) | undefined;
   readonly #soon: Soon;
   readonly #peer: InProcessConnection;
   #inbox: Uint8Array = noBytes;
@@ -127,16 +129,20 @@ export class InProcessConnection implements Connection {
   #take(bytes: Uint8Array, start: number, end: number): number {
     const at = this.#inboxEnd;
     const length = Math.min(end - start, windowBytes - at);
-    if (at + length > this.#inbox.length) {
-      const size = Math.min(windowBytes, Math.max(inboxBytesMin, 2 * (at + length)));
-      const larger = new Uint8Array(size);
-      copyRange(this.#inbox, 0, at, larger, 0);
-      this.#inbox = larger;
-    }
+    if (at + length > this.#inbox.length) this.#grow(at + length);
     copyRange(bytes, start, start + length, this.#inbox, at);
     this.#inboxEnd = at + length;
     this.#wake();
     return start + length;
+  }
+
+  #grow(length: number): void {
+    const used = this.#inboxEnd;
+    const size = Math.min(windowBytes, Math.max(inboxBytesMin, 2 * length));
+    // Most deliveries are one write, which then fills its inbox exactly.
+    const larger = this.allocate?.(used === 0 ? length : size) ?? new Uint8Array(size);
+    if (used > 0) copyRange(this.#inbox, 0, used, larger, 0);
+    this.#inbox = larger;
   }
 
   /** Moves unsent data to the peer's inbox, which has become empty. */
@@ -185,7 +191,7 @@ export class InProcessConnection implements Connection {
     const end = this.#inboxEnd;
     this.#inbox = this.#spare;
     this.#inboxEnd = 0;
-    this.#spare = bytes;
+    if (this.allocate === undefined) this.#spare = bytes;
     if (this.#peer.pendingBytes > 0) this.#peer.#sendMore();
     this.handler.received(bytes, end);
   }
@@ -209,13 +215,14 @@ export class InProcessConnection implements Connection {
  * Copies source[start, end) to `target` at `at`. `copyBytes` caches views of a few long-lived
  * buffers, and the buffers of connections would displace them with every request.
  */
-export function copyRange(
+function copyRange(
   source: Uint8Array,
   start: number,
   end: number,
   target: Uint8Array,
   at: number,
 ): void {
-  if (end - start > loopBytesMax) target.set(source.subarray(start, end), at);
+  if (end - start === source.length) target.set(source, at);
+  else if (end - start > loopBytesMax) target.set(source.subarray(start, end), at);
   else for (let i = start; i < end; i++) target[at++] = source[i];
 }

@@ -14,7 +14,7 @@ import { EventEmitter } from 'node:events';
 import type { Timer } from '../../common/platform/clock.ts';
 import { Failure } from '../../common/platform/failure.ts';
 import type { Connecting, ConnectTo } from '../../common/platform/network.ts';
-import { copyRange, type InProcessConnection } from './connection.ts';
+import type { InProcessConnection } from './connection.ts';
 import type { JobRequests } from './job-requests.ts';
 import type { InProcessNetwork } from './network.ts';
 
@@ -63,10 +63,8 @@ export class InProcessSocket extends EventEmitter {
     this.remotePort = 'port' in to ? to.port : undefined;
     const handler = {
       received: (bytes: Uint8Array, end: number): void => {
-        const data = Buffer.allocUnsafe(end);
-        copyRange(bytes, 0, end, data, 0);
         if (this.#timeoutMs > 0) this.#restartTimer(false);
-        this.emit('data', data);
+        this.emit('data', end === bytes.length ? bytes : bytes.subarray(0, end));
       },
       drained: (): void => {},
       closed: (reason: string): void => this.#closed(reason),
@@ -86,6 +84,7 @@ export class InProcessSocket extends EventEmitter {
       return;
     }
     this.#connection = result;
+    result.allocate = Buffer.allocUnsafe;
     if (this.destroyed) {
       result.destroy();
       return;
