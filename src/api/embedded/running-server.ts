@@ -6,7 +6,7 @@ import { RunQueue } from '../../host/in-process/run-queue.ts';
 import { configuredOldBytes } from '../../platforms/node/heap-statistics.ts';
 import { held } from '../../platforms/node/held.ts';
 import { withoutNodeOptions } from '../../platforms/node/permissions.ts';
-import { backgroundTimer, monotonicMs, setImmediate } from '../../platforms/node/timers.ts';
+import { backgroundTimer, setImmediate } from '../../platforms/node/timers.ts';
 import { InlineSocket } from './inline-socket.ts';
 import {
   type FromServer,
@@ -37,7 +37,7 @@ type Receive = (message: FromServer) => void;
 /** Longer than the limits that the server applies to its backup. */
 const exitMsMax = 30_000;
 /** How long inline commands can follow each other before timers and I/O get a turn. */
-const turnMsMax = 3;
+const turnUsMax = 3000;
 
 export async function runOnThread(start: ServerStart, receive: Receive): Promise<RunningServer> {
   if (process.permission?.has('worker') === false) {
@@ -74,12 +74,13 @@ export async function runOnThread(start: ServerStart, receive: Receive): Promise
 export async function runInline(start: ServerStart, receive: Receive): Promise<RunningServer> {
   const { program, saveCache } = await loadProgram();
   const enter = emptyContext();
-  let turnEndMs = 0;
+  let server!: InstanceType<typeof program.EmbeddedServer>;
+  let turnEndUs = 0;
   const nextIteration = (run: () => void): void => {
-    turnEndMs = monotonicMs() + turnMsMax;
+    turnEndUs = server.monotonicUs() + turnUsMax;
     setImmediate(run);
   };
-  const queue = new RunQueue(nextIteration, () => monotonicMs() > turnEndMs, enter);
+  const queue = new RunQueue(nextIteration, () => server.latestUs > turnEndUs, enter);
   const network = new InProcessNetwork(queue.soon, enter);
   const path = start.address;
   let end: (why: string | undefined) => void = () => {};
@@ -88,7 +89,6 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
   });
   // A listener of the application must not run in the middle of a command.
   const post: Receive = (message) => queueMicrotask(() => receive(message));
-  let server!: InstanceType<typeof program.EmbeddedServer>;
   enter(() => {
     server = new program.EmbeddedServer(start, { post, exited: end }, queue);
   });

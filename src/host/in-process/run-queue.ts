@@ -12,13 +12,11 @@ type Call = () => void;
 
 /** A round runs the callbacks that were queued when it began. A command takes three rounds. */
 const roundsMax = 4096;
-/** The clock is read before a command's first round, and not between its rounds. */
-const roundsPerCheck = 4;
 const resolved = Promise.resolve();
 
 export class RunQueue {
   readonly #nextIteration: (run: Call) => void;
-  readonly #isTimeUp: () => boolean;
+  readonly #isTimeUp: (round: number) => boolean;
   readonly #enter: (run: Call) => void;
   /** The callbacks in [head, end) are waiting. The array is reused, because truncating is slow. */
   readonly #calls: (Call | undefined)[] = [];
@@ -29,10 +27,13 @@ export class RunQueue {
   #isDue = false;
   #isWaitingForLoop = false;
 
-  /** `nextIteration` is the real `setImmediate`. `enter` gives the callbacks their context. */
+  /**
+   * `nextIteration` is the real `setImmediate`. `isTimeUp` gets the number of rounds that the
+   * current promise job has run. `enter` gives the callbacks their context.
+   */
   constructor(
     nextIteration: (run: Call) => void,
-    isTimeUp = (): boolean => false,
+    isTimeUp: (round: number) => boolean = () => false,
     enter = (run: Call): void => run(),
   ) {
     this.#enter = enter;
@@ -70,8 +71,7 @@ export class RunQueue {
     this.#rounds++;
     try {
       for (let i = 0; this.#head < this.#end; i++, this.#rounds++) {
-        this.#isWaitingForLoop =
-          this.#rounds >= roundsMax || (i % roundsPerCheck === 0 && this.#isTimeUp());
+        this.#isWaitingForLoop = this.#rounds >= roundsMax || this.#isTimeUp(i);
         if (this.#isWaitingForLoop) break;
         this.#runRound();
       }

@@ -23,6 +23,8 @@ import {
 import { RunQueue } from './run-queue.ts';
 
 const sliceMs = 45;
+/** The clock is read before a command's first round, and not between its rounds. */
+const roundsPerCheck = 4;
 /** A step is the time from one request for a job to the next. This much of it does not count. */
 const freeStepMs = 1;
 /** The most that one step counts, unless the previous slice was used up. */
@@ -47,8 +49,8 @@ export function slicedQueue(scope: () => object, isBetweenJobs: () => boolean): 
       wasUsedUp = false;
     } else usedMs += wasUsedUp ? stepMs : Math.min(stepMs, stepMsMax);
   };
-  const isTimeUp = (): boolean => {
-    if (!isBetweenJobs()) return false;
+  const isTimeUp = (round: number): boolean => {
+    if (round % roundsPerCheck !== 0 || !isBetweenJobs()) return false;
     const nowMs = monotonicMs();
     if (nowMs - checkedMs > freeStepMs) count(nowMs - checkedMs - freeStepMs);
     checkedMs = nowMs;

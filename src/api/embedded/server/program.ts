@@ -77,6 +77,15 @@ export class EmbeddedServer {
     this.#hasDirectory();
   }
 
+  monotonicUs(): number {
+    return this.#platform.platform.clock.monotonicUs();
+  }
+
+  /** When the latest command or event ran. It saves reading the clock, which is slow. */
+  get latestUs(): number {
+    return this.#server?.engine.stopwatch.lastUs ?? 0;
+  }
+
   /** Fails and returns false if the directory has been replaced. */
   #hasDirectory(): boolean {
     const isOurs = isInPlace(this.#start.directory, this.#start.inode);
