@@ -23,10 +23,7 @@ export function openStream(network: Network, to: ConnectTo): Promise<Stream> {
           return isClosed;
         },
         on: (name: string, listener: () => void) => listeners.set(name, listener),
-        write(data: string | Uint8Array): boolean {
-          const bytes = typeof data === 'string' ? Buffer.from(data) : data;
-          return connection.write(bytes, 0, bytes.length);
-        },
+        write: (bytes: Uint8Array) => connection.write(bytes, 0, bytes.length),
         unref() {},
         destroy: () => connection.destroy(),
       };

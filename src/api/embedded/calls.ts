@@ -23,11 +23,12 @@ import { ReplyParser } from '../../common/resp/reply-parser.ts';
 import { starlingVersion } from '../../database/engine/version.ts';
 import { clearTimeout, setTimeout } from '../../platforms/node/timers.ts';
 import { callsLibrary } from './messages.ts';
+import { encode } from './request.ts';
 
 /** A `net.Socket` or an `InProcessSocket`. */
 export interface Stream extends EventEmitter {
   readonly destroyed: boolean;
-  write(data: string | Uint8Array): boolean;
+  write(data: Uint8Array): boolean;
   unref(): unknown;
   destroy(): unknown;
 }
@@ -54,7 +55,7 @@ export class ReplyError extends Error {
 }
 
 interface Pending {
-  readonly request: string | Uint8Array;
+  readonly request: Uint8Array;
   /** The command's name, or those of the commands between MULTI and EXEC. */
   readonly names: string | readonly unknown[];
   /** True if the command depends on an earlier WATCH or MULTI. */
@@ -66,6 +67,15 @@ interface Pending {
   reject: (error: Error) => void;
   next: Pending | undefined;
 }
+
+/** A bulk string that was converted where it arrived. A copy would take 200 bytes of heap. */
+interface Converted {
+  readonly is: 'bulk';
+  readonly bytes: Uint8Array;
+  readonly value: string | Uint8Array;
+}
+
+const noBytes = new Uint8Array(0);
 
 /** Commands after which replies no longer match requests one to one, or change their types. */
 const unsupported = /^(?:[ps]?(?:un)?subscribe|monitor|hello|p?sync|replconf|reset|quit)$/i;
@@ -161,9 +171,7 @@ export class Calls {
     const checked = checkedCommands(commands);
     const parts = [['MULTI'], ...checked, ['EXEC']].map(encode);
     const names = checked.map(([name]) => name);
-    const request = Buffer.concat(
-      parts.map((one) => (typeof one === 'string' ? Buffer.from(one) : one)),
-    );
+    const request = Buffer.concat(parts);
     const isInTransaction = this.#isInTransaction;
     this.#isUsed = true;
     const state = this.#transaction;
@@ -374,6 +382,14 @@ export class Calls {
 
   #use(stream: Stream): void {
     const parser = new ReplyParser();
+    let input: Buffer;
+    parser.bulkOf = (start, end): Converted => ({
+      is: 'bulk',
+      bytes: noBytes,
+      value: this.#first?.isBinary
+        ? Buffer.from(input.subarray(start, end))
+        : input.toString('utf8', start, end),
+    });
     let why = 'the server closed the connection';
     stream.unref();
     stream.on('error', (error: Error) => {
@@ -391,6 +407,7 @@ export class Calls {
         this.#next()?.resolve(bytes.toString('utf8', start, bytes.length - 2));
         return;
       }
+      input = bytes;
       for (let at = 0; at < bytes.length && this.#stream === stream; at = parser.position) {
         const reply = parser.next(bytes, at, bytes.length);
         if (reply === undefined) return;
@@ -451,7 +468,6 @@ export class Calls {
 }
 
 function mayBlock({ request }: Pending): boolean {
-  if (typeof request === 'string') return blocking.test(request);
   return blocking.test(decoder.decode(request.subarray(0, headBytes)));
 }
 
@@ -467,26 +483,6 @@ function checkedCommands(commands: unknown): readonly (readonly unknown[])[] {
   return commands;
 }
 
-export function encode(words: readonly unknown[]): string | Uint8Array {
-  let text = `*${words.length}\r\n`;
-  let parts: Uint8Array[] | undefined;
-  for (const word of words) {
-    if (typeof word === 'string' || typeof word === 'number' || typeof word === 'bigint') {
-      const string = String(word);
-      text += `$${Buffer.byteLength(string)}\r\n${string}\r\n`;
-    } else if (ArrayBuffer.isView(word)) {
-      parts ??= [];
-      parts.push(Buffer.from(`${text}$${word.byteLength}\r\n`));
-      parts.push(new Uint8Array(word.buffer, word.byteOffset, word.byteLength));
-      text = '\r\n';
-    } else {
-      const type = word === null ? 'null' : typeof word;
-      throw new TypeError(`The arguments of call must be strings, numbers or bytes, got ${type}`);
-    }
-  }
-  return parts === undefined ? text : Buffer.concat([...parts, Buffer.from(text)]);
-}
-
 /**
  * Returns where the text starts if `bytes` is exactly one bulk string, and otherwise -1. Decoding
  * such a reply in place makes GET a third faster.
@@ -500,9 +496,10 @@ function bulkStart(bytes: Buffer): number {
 }
 
 /** The connection speaks RESP2, which has only these types. */
-function toValue(reply: Reply, isBinary: boolean, command: unknown): unknown {
+function toValue(reply: Reply | Converted, isBinary: boolean, command: unknown): unknown {
   switch (reply.is) {
     case 'bulk':
+      if ('value' in reply) return reply.value;
       return isBinary ? Buffer.from(reply.bytes) : decoder.decode(reply.bytes);
     case 'simple':
       return reply.text === 'OK' ? 'OK' : unicodeText(reply.text);

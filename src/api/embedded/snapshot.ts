@@ -1,7 +1,7 @@
 /** Fetches a snapshot with an RDB-only, diskless SYNC, which leaves no file on the server. */
 import { connect } from 'node:net';
 import { Transfer } from '../../topologies/replication/replica/transfer.ts';
-import { encode } from './calls.ts';
+import { encode } from './request.ts';
 
 /** Yields the pieces of an RDB file. */
 export async function* snapshotOf(address: string, password: string): AsyncIterable<Uint8Array> {

@@ -80,6 +80,11 @@ const keptBytesMin = 4;
 export class ReplyParser {
   /** The position after the last reply, or the end of the input if no reply was complete. */
   position = 0;
+  /**
+   * If set, it creates the reply for each bulk string that lies wholly in the input, so that the
+   * string need not be copied first. The `Allowance` does not apply to such strings.
+   */
+  bulkOf: ((start: number, end: number) => Reply) | undefined;
 
   #line = noBytes;
   #lineLength = 0;
@@ -260,8 +265,16 @@ export class ReplyParser {
   }
 
   #readBody(body: Body, bytes: Uint8Array, end: number): Step {
-    const take = Math.min(end - this.position, body.length - body.seen);
-    if (take > 0) this.#fillBody(body, bytes, this.position + take);
+    const start = this.position;
+    const bodyEnd = start + body.length;
+    const isWhole = body.seen === 0 && bodyEnd + 2 <= end && body.type === '$';
+    if (isWhole && this.bulkOf !== undefined && isLineEnd(bytes, bodyEnd)) {
+      this.#body = undefined;
+      this.position = bodyEnd + 2;
+      return this.bulkOf(start, bodyEnd);
+    }
+    const take = Math.min(end - start, body.length - body.seen);
+    if (take > 0) this.#fillBody(body, bytes, start + take);
     while (body.seen >= body.length && this.position < end) {
       const wanted = body.seen === body.length ? carriageReturn : newline;
       if (bytes[this.position++] !== wanted) return this.#break('unterminated bulk string');
@@ -340,6 +353,10 @@ function withRoom(
   const grown = new Uint8Array(Math.min(most, Math.max(length, 2 * bytes.length, least)));
   grown.set(bytes);
   return grown;
+}
+
+function isLineEnd(bytes: Uint8Array, at: number): boolean {
+  return bytes[at] === carriageReturn && bytes[at + 1] === newline;
 }
 
 function isDigit(code: number): boolean {

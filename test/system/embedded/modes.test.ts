@@ -133,3 +133,34 @@ test('inline, a reply of appendfsync always waits for an fsync on another thread
   const lines = ['0', 'syncing', '1', '1', 'syncing', 'refused', 'refused'];
   assert.deepEqual(await application.end(), lines, application.errors);
 });
+
+testModes('elements arrive whole, wherever the reads divide them', async (_, inline) => {
+  await using db = await open(':memory:', { inline });
+  const texts = Array.from({ length: 3000 }, (_, i) =>
+    ['a', 'é', '😀', '\r\n'][i % 4].repeat(i % 700),
+  );
+  texts.push('\ufeff');
+  await db.call('RPUSH', 'list', ...texts, 1.5, 2n ** 64n, Uint8Array.of(0, 65, 65).subarray(1));
+  const expected = [...texts, '1.5', '18446744073709551616', 'AA'];
+  const range = ['LRANGE', 'list', 0, -1] as const;
+  const [text, bytes, [nested]] = await Promise.all([
+    db.call(...range),
+    db.callBuffer(...range),
+    db.transaction<[string[]]>([range]),
+  ]);
+  assert.deepEqual(text, expected);
+  assert.deepEqual(nested, expected);
+  assert.deepEqual(
+    bytes,
+    expected.map((one) => Buffer.from(one)),
+  );
+});
+
+testModes('a reply with a million elements fits a heap of 256 MB', async (t, inline) => {
+  const code = `const db = await open(':memory:', { inline: ${inline} });
+    await db.call('EVAL', "for i = 1, 1e6 do redis.call('RPUSH', 'list', 'item:' .. i) end", 0);
+    console.log((await db.call('LRANGE', 'list', 0, -1)).at(-1));
+    console.log(String((await db.callBuffer('LRANGE', 'list', 0, -1)).at(-1)));`;
+  const application = new Application(t, scratchDirectory(t), code, ['--max-old-space-size=256']);
+  assert.deepEqual(await application.end(), ['0', 'item:1000000', 'item:1000000']);
+});

@@ -46,6 +46,10 @@ class Bytes extends Uint8Array {
     return new Bytes(length);
   }
 
+  static allocUnsafe(length: number): Bytes {
+    return new Bytes(length);
+  }
+
   static byteLength(text: string): number {
     return /[^\0-\x7f]/.test(text) ? encoder.encode(text).length : text.length;
   }
@@ -58,6 +62,10 @@ class Bytes extends Uint8Array {
       at += part.length;
     }
     return whole;
+  }
+
+  write(text: string, at: number): void {
+    encoder.encodeInto(text, this.subarray(at));
   }
 
   override toString(encoding = 'utf8', start = 0, end: number = this.length): string {
