@@ -12,6 +12,7 @@
  */
 
 import { assert } from '../../common/base/assert.ts';
+import { touchCommand } from '../../common/base/paths.ts';
 import { type Done, Failure, failure } from '../../common/platform/failure.ts';
 import { stalledDiskSeconds } from '../../database/persistence/aof/disk-probe.ts';
 import { isEmpty, loadedFiles, type Manifest } from '../../database/persistence/aof/manifest.ts';
@@ -220,12 +221,13 @@ export class PreviousData {
     if (this.#copiesMax === 0 || isEmpty(manifest)) return;
     const copy = directory.keepAof(manifest);
     const names = loadedFiles(manifest).map(({ name }) => name);
+    const { path } = aof.log.directory;
+    const touch = touchCommand(directory.path, `${path}/*`);
     const outcome =
       copy instanceof Failure
         ? `Its files (${names.join(', ')}) are kept, but cannot be moved: ${copy.message}`
         : `It is kept in ${copy}. To bring it back, stop the server, replace ` +
-          `${aof.log.directory.path} with that directory, touch its files, and start the server ` +
-          'with appendonly yes.';
+          `${path} with that directory, run ${touch}, and start the server with appendonly yes.`;
     log.write('warning', `The AOF, which may have other data, is replaced. ${outcome}`);
   }
 
@@ -259,11 +261,13 @@ export class PreviousData {
   }
 
   #announce(copy: string, what: string): void {
-    const { config, log } = this.#server;
+    const { config, directory, log } = this.#server;
+    const name = config.text('dbfilename');
+    const touch = touchCommand(directory.path, name);
     const aof = config.bool('appendonly') ? ` move ${config.text('appenddirname')} away,` : '';
     const steps =
       this.#server.raft === undefined
-        ? `stop the server, copy that file to ${config.text('dbfilename')}, touch it,${aof} and ` +
+        ? `stop the server, copy that file to ${name}, run ${touch},${aof} and ` +
           'start the server as a primary'
         : 'start a standalone server from that file, and point the group at it with REPLICAOF';
     log.write('warning', `${what}. It is kept in ${copy}. To bring it back, ${steps}.`);

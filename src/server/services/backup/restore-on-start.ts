@@ -16,6 +16,7 @@
  * (7) If the server has run before, a destination without its backup is probably not mounted.
  */
 
+import { touchCommand } from '../../../common/base/paths.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import { modeOf } from '../../../database/engine/config/mode.ts';
 import { loadedFiles, type Manifest } from '../../../database/persistence/aof/manifest.ts';
@@ -248,10 +249,14 @@ function startWithoutBackup(server: RestoreHost, done: Found): void {
     if (names instanceof Failure) refuse(done, `${destination}: ${names.message}`);
     else if (ownRdbMs(server) > 0 && names.includes(ownName)) loadOwnFiles(server, done);
     else if (ownRdbMs(server) > 0) {
+      const touch = touchCommand(
+        server.platform.host.currentDirectory(),
+        config.text('dbfilename'),
+      );
       refuse(
         done,
         `${destination} lacks this server's backup, which may be newer than the RDB file. ` +
-          'Mount the destination, or run touch on the RDB file to load that',
+          `Mount the destination, or run ${touch} to load that file`,
       );
     } else if (others.length > 0) {
       refuse(
