@@ -21,7 +21,9 @@ const files = {
     ),
     'test/system/start-server',
   ],
-  windows: ['append-only', 'saving', 'spill-files'].map((name) => `test/system/${name}`),
+  windows: ['append-only', 'restoring', 'saving', 'spill-files'].map(
+    (name) => `test/system/${name}`,
+  ),
 };
 
 /** Programs that succeed on Linux, and the errors that show that the rules are in force. */
@@ -33,6 +35,11 @@ const probes = {
   windows: [
     ['EPERM', "fs.ftruncateSync(fs.openSync('a', 'a'))"],
     ['EPERM', "fs.openSync('a', 'w'); fs.openSync('b', 'w'); fs.renameSync('a', 'b')"],
+    ...["fs.unlinkSync('t')", "fs.renameSync('t', 'u')"].map((vacate) => [
+      'tunneled true',
+      `const made = () => (fs.writeFileSync('t', ''), fs.statSync('t').birthtimeMs), first = made();
+      setTimeout(() => (${vacate}, console.log('tunneled', made() === first)), 50)`,
+    ]),
   ],
 };
 

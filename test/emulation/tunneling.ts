@@ -1,14 +1,14 @@
 /**
- * NTFS gives a file the creation time of the one that had its name just before. Its ID is new,
- * though. The emulation keeps the first creation time of each name for ever, and shares it among
- * processes through a temporary directory.
+ * NTFS gives a file the creation time of the one that had its name just before, whether that was
+ * deleted, renamed or replaced. Its ID is new, though. The emulation keeps the first creation time
+ * of each name for ever, and shares it among processes through a temporary directory.
  */
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-const { fstatSync, mkdirSync, readFileSync, statSync, unlinkSync, writeFileSync } = fs;
+const { fstatSync, mkdirSync, readFileSync, statSync, writeFileSync } = fs;
 const directory = join(tmpdir(), 'starling-tunneling');
 
 function notePath(path: fs.PathLike): string {
@@ -26,13 +26,26 @@ function withId<Stats extends fs.Stats | fs.BigIntStats | undefined>(stats: Stat
   return Object.assign(stats, { ino: stats.ino + sequence * 2 ** 48 });
 }
 
+/** Notes the creation time of a file that is about to lose its name. */
+function remember(path: fs.PathLike): void {
+  try {
+    const stats = fs.statSync(path);
+    const note = notePath(path);
+    if (stats.isFile()) writeFileSync(note, String(stats.birthtimeMs), { flag: 'wx' });
+  } catch {
+    // The name has no file, or already has a note.
+  }
+}
+
 export function emulateTunneling(): void {
   mkdirSync(directory, { recursive: true });
-  Reflect.set(fs, 'unlinkSync', (path: fs.PathLike) => {
-    const createdMs = fs.statSync(path, { throwIfNoEntry: false })?.birthtimeMs;
-    unlinkSync(path);
-    writeFileSync(notePath(path), String(createdMs));
-  });
+  for (const name of ['unlink', 'unlinkSync', 'rename', 'renameSync']) {
+    const real = Reflect.get(fs, name);
+    Reflect.set(fs, name, (...args: fs.PathLike[]) => {
+      for (const path of args.slice(0, name.startsWith('rename') ? 2 : 1)) remember(path);
+      return real(...args);
+    });
+  }
   Reflect.set(fs, 'fstatSync', (...args: Parameters<typeof fstatSync>) =>
     withId(fstatSync(...args)),
   );
