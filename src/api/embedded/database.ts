@@ -36,6 +36,7 @@ import { onProcessEnd } from './process-end.ts';
 import { pause, type Role, takeRole } from './roles.ts';
 import type { Settings } from './settings.ts';
 import { snapshotOf } from './snapshot.ts';
+import { UnsentWrites } from './unsent-writes.ts';
 import { urlOf } from './url.ts';
 
 const backoffMsMin = 50;
@@ -59,7 +60,8 @@ export class OpenDatabase extends Caller implements Database {
   readonly #renewal: NodeJS.Timeout;
   readonly #demand: Demand;
   protected readonly connections: Connections;
-  readonly #endRoute: (() => void) | undefined;
+  readonly #unsent = new UnsentWrites();
+  readonly #endRoute: () => void;
   readonly #offProcessEnd: () => void;
   #role: Role | undefined;
   #endRoleNow: (() => string | undefined) | undefined;
@@ -84,9 +86,10 @@ export class OpenDatabase extends Caller implements Database {
     this.#directory = new DataDirectory(directory, settings);
     this.#demand = new Demand(settings.policy);
     this.connections = new Connections((failures) => this.#connect(failures), settings.password);
-    this.#endRoute = settings.isInline
-      ? routePath(this.#address, (start) => this.#role?.server?.connect?.(start))
-      : undefined;
+    this.#endRoute = routePath(this.#address, {
+      open: (start) => this.#role?.server?.connect?.(start),
+      watch: this.#unsent.watch,
+    });
     this.#renewal = setInterval(() => this.#keepAlias(), aliasCheckMs);
     if (!settings.keepsProcess) this.#renewal.unref();
     this.#offProcessEnd = onProcessEnd({
@@ -219,7 +222,7 @@ export class OpenDatabase extends Caller implements Database {
   #release(): void {
     this.#forget();
     this.#offProcessEnd();
-    this.#endRoute?.();
+    this.#endRoute();
     this.#demand.release();
     this.#directory.close();
   }
@@ -227,6 +230,8 @@ export class OpenDatabase extends Caller implements Database {
   /** Events and warnings are no longer delivered, so a failure goes to standard error. */
   #exit(): void {
     this.connections.flush();
+    // A server on this thread could not read in the meantime.
+    if (this.#role?.server?.connect === undefined) this.#unsent.sendNow();
     const why = this.#endRoleNow?.();
     if (why !== undefined && !this.isDeleted) {
       attemptVoid(() => writeSync(2, `The database in ${this.directory} failed: ${why}\n`));
@@ -253,7 +258,9 @@ export class OpenDatabase extends Caller implements Database {
     for (; !signal.aborted && monotonicMs() < deadlineMs; await pause(reconnectMs)) {
       if (this.#directory.isReplaced) throw this.#deletion;
       if (this.#role === undefined) continue;
-      const stream = this.#role.server?.connect?.() ?? new DrainingSocket().connect(this.#address);
+      const stream =
+        this.#role.server?.connect?.() ??
+        this.#unsent.watch(new DrainingSocket().connect(this.#address));
       if (await once(stream, 'connect').then(Boolean, () => false)) return stream;
     }
     throw new Error(`No server for ${this.directory} accepts connections`);

@@ -5,6 +5,7 @@
  *     framework may create a client, and listen for `ready` many `await`s later.
  */
 
+import type { Socket } from 'node:net';
 import { builtin } from '../../platforms/node/builtin.ts';
 import { afterPromiseJobs, setImmediate } from '../../platforms/node/timers.ts';
 import type { InProcessSocket } from './socket.ts';
@@ -63,9 +64,16 @@ export interface RealRoute {
   connected(): void;
 }
 
+interface PathRoute {
+  /** Can replace a socket that is asked for as client libraries do, with only an options object. */
+  open(start: Promise<unknown>): InProcessSocket | undefined;
+  /** Receives the real sockets. */
+  watch(socket: Socket): Socket;
+}
+
 const wrapped = new Set<object>();
 /** By the path of a Unix socket or a named pipe. */
-const pathRoutes = new Map<unknown, (start: Promise<unknown>) => InProcessSocket | undefined>();
+const pathRoutes = new Map<unknown, PathRoute>();
 let route: ((options: object) => Open | RealRoute | undefined) | undefined;
 let openNext: Open | undefined;
 
@@ -81,18 +89,12 @@ export function routeSockets(choose: typeof route): void {
   route = choose;
 }
 
-/**
- * Lets `open` replace the sockets to `path` that are asked for as client libraries do, with only an
- * options object. Returns a function that ends this.
- */
-export function routePath(
-  path: string,
-  open: (start: Promise<unknown>) => InProcessSocket | undefined,
-): () => void {
+/** Passes the sockets to `path` through `pathRoute`. Returns a function that ends this. */
+export function routePath(path: string, pathRoute: PathRoute): () => void {
   wrap(builtin('node:net'), ['connect', 'createConnection']);
-  pathRoutes.set(path, open);
+  pathRoutes.set(path, pathRoute);
   return () => {
-    if (pathRoutes.get(path) === open) pathRoutes.delete(path);
+    if (pathRoutes.get(path) === pathRoute) pathRoutes.delete(path);
   };
 }
 
@@ -118,7 +120,8 @@ function wrap(module: object, names: readonly string[]): void {
     const isPlain = args.length === 1 && !(socketOpener in options);
     // ioredis keeps the slashes of `unix://`.
     const path = String(Reflect.get(options, 'path')).replace(/^\/+/, '/');
-    const own = isPlain && pathRoutes.get(path)?.(afterPromiseJobs());
+    const pathRoute = pathRoutes.get(path);
+    const own = isPlain && pathRoute?.open(afterPromiseJobs());
     if (own) {
       openNext = undefined;
       return own;
@@ -132,7 +135,10 @@ function wrap(module: object, names: readonly string[]): void {
       socket?.once?.('connect', open.connected);
       return socket;
     }
-    return open?.(options as never, afterPromiseJobs()) ?? Reflect.apply(real, self, args);
+    const opened = open?.(options as never, afterPromiseJobs());
+    if (opened !== undefined) return opened;
+    const socket = Reflect.apply(real, self, args) as Socket;
+    return pathRoute?.watch(socket) ?? socket;
   };
   for (const name of names) {
     Reflect.set(module, name, new Proxy(Reflect.get(module, name), { apply }));
