@@ -37,7 +37,7 @@ export function installHooks(server: Server): void {
   config.onApply(['maxclients'], () => tooManyClients(server));
   config.onApply(['appendonly'], () => server.aof.applyConfig());
   config.onApply(['aof-disable-auto-gc'], () => {
-    server.aof.log.deleteHistory();
+    server.aof.log.deleteHistoryNow();
     return undefined;
   });
   config.onApply(busRuleNames, () => busError(config));

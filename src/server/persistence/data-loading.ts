@@ -103,7 +103,7 @@ export function loadOwnFiles(server: Server, done: Done<undefined>, arriving?: A
     [
       (next) => (isAof ? loadLog(server, next) : loadSnapshot(server, next, arriving)),
       (next) => (lacksAof ? createLog(server, next) : next(undefined)),
-      always(() => aof.log.deleteHistory()),
+      always(() => aof.log.deleteHistoryNow()),
       always(() => dataFiles.loaded()),
       () => done(undefined),
     ],

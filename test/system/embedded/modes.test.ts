@@ -2,12 +2,15 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
+import { until } from '../../until.ts';
 import { scratchDirectory } from '../program.ts';
 import { Application, open, runOnce, testModes } from './application.ts';
+
+const onWindows = process.platform === 'win32' && 'a pipe has no descriptor';
 
 testModes(
   'node-redis reconnects after a restart, and closes after the database',
@@ -87,6 +90,66 @@ testModes('writes just before process.exit() are kept', async (t, inline) => {
   assert.equal(await runOnce(directory, ['GET', 'n']), '100');
 });
 
+const longWriters = {
+  'db.call': `for (let i = 0; i < 2000; i++) {
+      db.call('APPEND', key, i % 2 ? value : Buffer.from(value));
+      db.call('GETRANGE', key, -5000, -1);
+    }`,
+  ioredis: `const redis = connect(db);
+    await redis.ping();
+    redis.append(key, value.repeat(1000));
+    for (let i = 0; i < 1000; i++) redis.append(key, i % 2 ? value : Buffer.from(value));`,
+  // It writes to its socket in the next iteration, and only until the socket's buffer is full.
+  'node-redis': `const { createClient } = await import('redis');
+    const redis = await createClient(db.nodeRedis).connect();
+    redis.append(key, value.repeat(2000));
+    await new Promise(setImmediate);`,
+  'a prepended exit listener': `process.prependListener('exit', () => {
+      db.call('APPEND', key, value.repeat(2000));
+    });`,
+};
+
+async function writeAndExit(t: TestContext, directory: string, inline: boolean): Promise<void> {
+  for (const [key, writer] of Object.entries(longWriters)) {
+    const code = `const db = await open(directory, { inline: ${inline} });
+      const [key, value] = ['${key}', 'é'.repeat(1000)];
+      ${writer}
+      process.exit(3);`;
+    const application = new Application(t, directory, code);
+    assert.deepEqual([await application.end(), application.errors], [['3'], '']);
+  }
+}
+
+testModes('megabytes of writes just before process.exit() are kept', async (t, inline) => {
+  if (onWindows && !inline) return t.skip(onWindows);
+  const directory = scratchDirectory(t);
+  await writeAndExit(t, directory, inline);
+  await using db = await open(directory);
+  for (const key of Object.keys(longWriters)) {
+    assert((await db.call('GET', key)) === 'é'.repeat(2_000_000), key);
+  }
+});
+
+test('a process that is not the owner keeps them too', { skip: onWindows }, async (t) => {
+  const directory = scratchDirectory(t);
+  await using db = await open(directory);
+  await writeAndExit(t, directory, false);
+  await until(async () => String(await db.call('INFO')).includes('connected_clients:1\r'));
+  for (const key of Object.keys(longWriters)) assert.equal(await db.call('STRLEN', key), 4e6, key);
+});
+
+test('a paused owner does not keep a process from exiting', { skip: onWindows }, async (t) => {
+  const directory = scratchDirectory(t);
+  const owner = new Application(t, directory, "await open(directory); console.log(''); stay();");
+  await owner.line();
+  const code = `const db = await open(directory);
+    await db.call('PING');
+    process.kill(${owner.child.pid}, 'SIGSTOP');
+    db.call('SET', 'a', Buffer.alloc(20e6));
+    process.exit(3);`;
+  assert.deepEqual(await new Application(t, directory, code).end(), ['3']);
+});
+
 testModes('the options are plain data, and db.url is as fast as they are', async (_, inline) => {
   await using db = await open(':memory:', { inline });
   const code = `const { parentPort, workerData } = require('node:worker_threads');
@@ -104,6 +167,37 @@ testModes('the options are plain data, and db.url is as fast as they are', async
     assert.equal((await client.clientInfo()).fd === -1, inline);
     await client.close();
   }
+});
+
+test('inline, rewrites, saves, copies and backups sync on other threads', async (t) => {
+  const code = `import fs from 'node:fs';
+    import { syncBuiltinESMExports } from 'node:module';
+    let blocked = 0;
+    for (const name of ['fsyncSync', 'fdatasyncSync']) {
+      const real = fs[name];
+      fs[name] = (number) => (blocked++, real(number));
+    }
+    syncBuiltinESMExports();
+    fs.mkdirSync(directory + '/backup');
+    const directives = { 'auto-aof-rewrite-min-size': '1mb', 'backup-to': directory + '/backup' };
+    const db = await open(directory + '/db', { inline: true, appendfsync: 'always', directives });
+    const writeUntil = async (pattern) => {
+      do await db.call('INCR', 'n');
+      while (!pattern.test(await db.call('INFO', 'persistence')));
+    };
+    console.log(blocked > 0);
+    blocked = 0;
+    await db.call('BGREWRITEAOF');
+    await writeUntil(/aof_rewrite_in_progress:0.*aof_rewrites:1/s);
+    await db.call('SET', 'large', Buffer.alloc(2e6));
+    await writeUntil(/aof_rewrite_in_progress:0.*aof_rewrites:2/s);
+    await db.call('BGSAVE', 'SCHEDULE');
+    await writeUntil(/rdb_bgsave_in_progress:0.*rdb_saves:1/s);
+    await db.copy(directory + '/copy');
+    console.log(blocked);
+    await db.close();`;
+  const application = new Application(t, scratchDirectory(t), code);
+  assert.deepEqual(await application.end(), ['0', 'true', '0'], application.errors);
 });
 
 test('inline, a reply of appendfsync always waits for an fsync on another thread', async (t) => {

@@ -72,6 +72,7 @@ export function finishBackup(server: Server, done: (why: string | undefined) => 
 export function syncNow(server: Server): void {
   const { log } = server.aof;
   if (log.state === 'off' || !log.isOurs()) return;
+  log.settle();
   compactIfSmall(server);
   log.writer.flush(true);
   log.writer.syncNow();

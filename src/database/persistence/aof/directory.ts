@@ -11,12 +11,7 @@ import type { Disk } from '../../../common/platform/disk.ts';
 import { explained, Failure } from '../../../common/platform/failure.ts';
 import type { Config } from '../../engine/config/config.ts';
 import type { EngineLog } from '../../engine/engine.ts';
-import {
-  PublishFailure,
-  type PublishStep,
-  writeAndPublishNow,
-  writeFully,
-} from '../directory/publish.ts';
+import { Publication, PublishFailure, type PublishStep, writeFully } from '../directory/publish.ts';
 import {
   emptyManifest,
   formatManifest,
@@ -122,15 +117,24 @@ export class AofDirectory {
     return manifest;
   }
 
-  /** Replaces the manifest atomically. */
-  write(manifest: Manifest): PublishFailure | undefined {
-    const name = manifestName(this.logName);
-    const temporary = temporaryManifestName(this.logName);
-    const move = { from: this.pathOf(temporary), to: this.pathOf(name) };
+  /**
+   * Begins to replace the manifest atomically. `obstacle` is asked just before the rename. Pass the
+   * outcome to `ended`.
+   */
+  begin(manifest: Manifest, obstacle: () => Failure | undefined): Publication | PublishFailure {
+    const from = this.pathOf(temporaryManifestName(this.logName));
+    const to = this.pathOf(manifestName(this.logName));
+    const renameNow = (): Failure | undefined => obstacle() ?? this.disk.renameNow(from, to);
     const bytes = latin1Bytes(formatManifest(manifest));
-    const failed = writeAndPublishNow(this.disk, move, (file) => writeFully(file, bytes));
+    return Publication.begin(this.disk, { from, to, renameNow }, (file) => writeFully(file, bytes));
+  }
+
+  /** Takes the outcome of `begin` or its publication, and gives a failure its message. */
+  ended(failed: PublishFailure | undefined): PublishFailure | undefined {
     if (failed === undefined || failed.step === 'syncDirectory') this.lacksManifest = false;
     if (failed === undefined) return undefined;
+    const name = manifestName(this.logName);
+    const temporary = temporaryManifestName(this.logName);
     const { code, message, step } = failed;
     const what = `the temporary AOF manifest file ${temporary}`;
     const lines: Record<PublishStep, string> = {
@@ -138,7 +142,7 @@ export class AofDirectory {
       write: `Error trying to write ${what}: ${message}`,
       sync: `Fail to fsync the temp AOF file ${temporary}: ${message}.`,
       rename: `Error trying to rename ${what} into ${name}: ${message}`,
-      syncDirectory: `Fail to fsync AOF directory ${move.to}: ${message}.`,
+      syncDirectory: `Fail to fsync AOF directory ${this.pathOf(name)}: ${message}.`,
     };
     return new PublishFailure(step, { code, message: lines[step] });
   }

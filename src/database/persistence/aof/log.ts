@@ -12,6 +12,9 @@
  *     to the manifest when the first base is complete.
  * (3) Once the lock or a file has been taken from the server, nothing more is written to the
  *     directory. This lasts until `release`.
+ * (4) One update of the manifest runs at a time. While the AOF is on, its fsyncs run in the
+ *     background, and `manifest` changes when they have finished. Work that cannot wait, such as a
+ *     shutdown, calls `settle`.
  */
 
 import { assert } from '../../../common/base/assert.ts';
@@ -20,7 +23,7 @@ import { alreadyLogged, type Done, explained, Failure } from '../../../common/pl
 import { answerAgeUsMax, type Locks } from '../../../common/platform/locks.ts';
 import type { ChangeFeed } from '../../engine/feed.ts';
 import { FeedStream } from '../../engine/feed.ts';
-import type { PublishFailure } from '../directory/publish.ts';
+import type { Publication, PublishFailure } from '../directory/publish.ts';
 import { AofDirectory } from './directory.ts';
 import { probeDisk } from './disk-probe.ts';
 import { checksumBase } from './file-checksum.ts';
@@ -70,6 +73,8 @@ const probeEveryUs = 1_000_000;
  */
 export const lockCheckUs = 200;
 
+type Updated = (failed: PublishFailure | undefined) => void;
+
 export type LogState = 'off' | 'starting' | 'on';
 
 export class AppendOnlyLog {
@@ -94,6 +99,7 @@ export class AppendOnlyLog {
   #isProbing = false;
   #probedUs = 0;
   #watch: FileWatch | undefined;
+  #update: { readonly publication: Publication; readonly ended: Updated } | undefined;
 
   constructor(host: AofHost) {
     const { config, disk, engine, log } = host;
@@ -105,6 +111,7 @@ export class AppendOnlyLog {
     this.writer = new LogWriter(host, this.stream);
     this.writer.isOurs = (isPromised) =>
       this.#survives(this.lock.loss(isPromised ? lockCheckUs : answerAgeUsMax));
+    this.writer.hurry = () => this.settle();
     this.#resumePoints = new ResumePointWriter(this.stream);
     this.writer.written = (count) => this.#resumePoints.sum(count);
     config.watch(['aof-timestamp-enabled', 'backup-to', 'backup-changes-every'], () => {
@@ -304,11 +311,50 @@ export class AppendOnlyLog {
   /** Writes a manifest to disk, then adopts it. */
   persist(manifest: Manifest): PublishFailure | undefined {
     if (manifest === this.manifest && !this.directory.lacksManifest) return undefined;
-    const failed = this.directory.write(manifest);
-    if (failed !== undefined) return failed;
-    this.manifest = manifest;
-    this.#host.manifestWritten();
-    return undefined;
+    let outcome: PublishFailure | undefined;
+    this.update(manifest, (failed) => {
+      outcome = failed;
+    });
+    this.settle();
+    return outcome;
+  }
+
+  /** Like `persist`, but see (4). `done` may be called before this method returns. */
+  update(manifest: Manifest, done: Updated): void {
+    assert(!this.isUpdating, 'AOF: one update of the manifest runs at a time');
+    const { clock, config, event } = this.#host;
+    const ended: Updated = (outcome) => {
+      this.#update = undefined;
+      const failed = this.directory.ended(outcome);
+      if (failed === undefined) {
+        this.manifest = manifest;
+        this.#host.manifestWritten();
+      }
+      done(failed);
+    };
+    const home = config.directory();
+    const publication = this.directory.begin(manifest, () => {
+      if (config.directory() !== home) return new Failure('ENOENT', 'dir has changed');
+      return this.state !== 'on' || this.isOurs()
+        ? undefined
+        : new Failure('EBUSY', `${this.loss}`);
+    });
+    if (publication instanceof Failure) ended(publication);
+    else if (this.state !== 'on') ended(publication.finishNow());
+    else {
+      this.#update = { publication, ended };
+      // The delay saves an fsync if the caller settles at once.
+      clock.soon(() => publication.finish(event, ended));
+    }
+  }
+
+  get isUpdating(): boolean {
+    return this.#update !== undefined;
+  }
+
+  /** Blocks until the running update has ended, and any that follows from it. */
+  settle(): void {
+    while (this.#update !== undefined) this.#update.ended(this.#update.publication.finishNow());
   }
 
   /** Must be called when the manifest or the file being written has changed. */
@@ -342,31 +388,44 @@ export class AppendOnlyLog {
     this.loss = undefined;
   }
 
-  /** Switches to a new incremental file. Changes nothing on failure. */
-  beginIncrement(): Failure | undefined {
-    const { directory, manifest, state } = this;
+  /**
+   * Directs later changes to a new incremental file. They are buffered until the manifest lists it.
+   * After a failure, they go to the previous file. `done` may be called before this method returns.
+   */
+  beginIncrement(done: Done<undefined>): void {
+    const { directory, manifest, state, writer } = this;
     assert(this.loss === undefined, 'AOF: a directory that was taken is not written to');
+    assert(this.stream.length === 0, 'AOF: earlier changes are in the previous file');
     const isStarting = state === 'starting';
     const next = isStarting ? manifest : withNewIncrement(manifest, directory.logName);
     const name = isStarting
       ? temporaryIncrementName(directory.logName)
       : (lastIncrement(next)?.name ?? '');
     const file = this.#host.disk.openNow(directory.pathOf(name), 'write');
-    if (file instanceof Failure) return explained(`Can't open the append-only file ${name}`, file);
-    const unlisted = this.persist(next);
-    if (unlisted !== undefined) {
-      file.closeNow();
-      return unlisted;
+    if (file instanceof Failure) {
+      done(explained(`Can't open the append-only file ${name}`, file));
+      return;
     }
-    this.#host.log('notice', `Creating AOF incr file ${name} on background rewrite`);
-    assert(this.stream.length === 0, 'AOF: earlier changes are in the previous file');
-    assert(this.manifest === next, 'AOF: a file is listed before it is written to');
-    this.writer.use(file, 0);
-    if (!isStarting) this.watchFiles();
+    const listed = (unlisted: Failure | undefined): void => {
+      const failed = unlisted ?? (this.loss === undefined ? undefined : alreadyLogged);
+      if (failed === undefined) {
+        this.#host.log('notice', `Creating AOF incr file ${name} on background rewrite`);
+        assert(this.manifest === next, 'AOF: a file is listed before it is written to');
+        writer.resume(file);
+        if (!isStarting) this.watchFiles();
+        this.#resumePoints.useFile(new Crc64());
+      } else {
+        file.closeNow();
+        writer.resume();
+        this.identifyBase();
+      }
+      done(failed);
+    };
+    writer.pause();
     this.#generation++;
     this.#resumePoints.base = undefined;
-    this.#resumePoints.useFile(new Crc64());
-    return undefined;
+    if (isStarting) listed(this.persist(next));
+    else this.update(next, listed);
   }
 
   #openIncrement(name: string): Failure | undefined {
@@ -381,21 +440,35 @@ export class AppendOnlyLog {
       file.closeNow();
       return new Failure(stat.code, lengthUnknown(name, stat));
     }
-    this.writer.use(file, stat.sizeBytes);
+    this.writer.open(file, stat.sizeBytes);
     return undefined;
   }
 
-  /** Deletes the files that a rewrite made obsolete. A failure only wastes disk space. */
-  deleteHistory(): void {
+  /**
+   * Deletes the files that a rewrite made obsolete. A failure only wastes disk space. `done` may be
+   * called before this method returns.
+   */
+  deleteHistory(done: () => void): void {
     const { config, disk, log } = this.#host;
-    if (this.manifest.history.length === 0 || config.bool('aof-disable-auto-gc')) return;
-    if (this.lock.takeNow() !== undefined) return;
+    const isDue = this.manifest.history.length > 0 && !config.bool('aof-disable-auto-gc');
+    if (!isDue || this.loss !== undefined || this.lock.takeNow() !== undefined) {
+      done();
+      return;
+    }
     for (const { name } of this.manifest.history) {
       log('notice', `Removing the history file ${name} in the background`);
       disk.unlink(this.directory.pathOf(name), () => {});
     }
-    const failed = this.persist(withoutHistory(this.manifest));
-    if (failed !== undefined) log('warning', failed.message);
+    this.update(withoutHistory(this.manifest), (failed) => {
+      if (failed !== undefined) log('warning', failed.message);
+      done();
+    });
+  }
+
+  deleteHistoryNow(): void {
+    this.settle();
+    this.deleteHistory(() => {});
+    this.settle();
   }
 
   /** Returns the end of the current incremental file, up to `tailBytesMax` bytes. */
@@ -440,6 +513,7 @@ export class AppendOnlyLog {
 
   /** Writes and syncs everything at shutdown. */
   flushNow(): void {
+    this.settle();
     this.#host.log('notice', 'Calling fsync() on the AOF file.');
     this.writer.flush(true);
     this.writer.syncNow();
@@ -454,6 +528,7 @@ export class AppendOnlyLog {
   /** Reloads all files into a data set that the caller has emptied. An incomplete AOF fails. */
   reload(done: Done<undefined>): void {
     const wasFed = this.#isFed;
+    this.settle();
     this.writer.flush(true);
     this.unsubscribe();
     // The files may have been replaced on purpose.
@@ -463,7 +538,7 @@ export class AppendOnlyLog {
       this.#host.clock.soon(() => done(unread));
       return;
     }
-    this.deleteHistory();
+    this.deleteHistoryNow();
     this.load((loaded) => {
       if (wasFed) this.subscribe();
       if (loaded instanceof Failure) done(loaded);
@@ -473,6 +548,7 @@ export class AppendOnlyLog {
 
   /** Writes and syncs everything, then turns the AOF off. */
   stop(): void {
+    this.settle();
     this.writer.close();
     this.#watch = undefined;
     this.unsubscribe();

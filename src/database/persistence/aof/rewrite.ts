@@ -13,6 +13,8 @@
  *     always equal the data set. A rewrite therefore cannot start until all pending changes have
  *     been written to the old incremental file.
  * (2) The old files remain authoritative until the manifest with the new base is on disk.
+ * (3) The snapshot is written while the manifest that lists the new incremental file is synced. It
+ *     becomes the base only if both have succeeded.
  */
 
 import { assert } from '../../../common/base/assert.ts';
@@ -86,6 +88,8 @@ export class LogRewrite {
   readonly #host: RewriteHost;
   readonly #log: AppendOnlyLog;
   #form: BaseForm = 'rdb';
+  /** True once the snapshot of the running rewrite is complete. */
+  #isWritten = false;
   #delayMinutes = 0;
   #notBeforeSeconds = 0;
 
@@ -103,7 +107,7 @@ export class LogRewrite {
     if (this.isRunning) {
       return { error: 'ERR Background append only file rewriting already in progress' };
     }
-    if (this.#host.bases.isBusy || isInTransaction || this.#isStuck) {
+    if (this.#isBusy || isInTransaction || this.#isStuck) {
       this.isScheduled = true;
       this.failuresInARow = 0;
       return { status: 'Background append only file rewriting scheduled' };
@@ -121,7 +125,7 @@ export class LogRewrite {
   /** Starts a scheduled or automatic rewrite if one is due. */
   tick(): void {
     if (this.isScheduled || this.#log.writer.isDoubtful) this.#host.bases.makeWay();
-    if (this.#host.bases.isBusy || this.#isStuck) return;
+    if (this.#isBusy || this.#isStuck) return;
     if (this.isScheduled || this.#log.writer.isDoubtful) {
       if (!this.#isLimited()) this.begin();
       return;
@@ -136,13 +140,13 @@ export class LogRewrite {
   begin(): Failure | undefined {
     const log = this.#log;
     const { bases } = this.#host;
-    if (bases.isBusy) return busy;
+    if (this.#isBusy) return busy;
     const unprepared = this.#prepare();
     if (unprepared !== undefined) {
       this.#noteOutcome(unprepared);
       return unprepared;
     }
-    const failed = bases.begin(this.#temporaryPath, this.#form, (why) => this.#ended(why));
+    const failed = bases.begin(this.#temporaryPath, this.#form, (why) => this.#written(why));
     if (failed !== undefined) {
       this.#noteOutcome(failed);
       this.failuresInARow++;
@@ -161,10 +165,12 @@ export class LogRewrite {
   /** Performs a whole rewrite before it returns. For a small data set this is faster than a job. */
   runNow(): Failure | undefined {
     const { bases } = this.#host;
-    const unprepared = bases.isBusy ? busy : (this.#log.writer.problem ?? this.#prepare());
+    const unprepared = this.#isBusy ? busy : (this.#log.writer.problem ?? this.#prepare());
     if (unprepared !== undefined) return unprepared;
     this.startedSeconds = this.#seconds;
-    return this.#ended(bases.writeNow(this.#temporaryPath, this.#form));
+    this.#written(bases.writeNow(this.#temporaryPath, this.#form));
+    this.#log.settle();
+    return this.failure;
   }
 
   /**
@@ -172,18 +178,25 @@ export class LogRewrite {
    * cancelled job has stopped.
    */
   beginAgain(): void {
-    if (!this.isRunning) return;
+    if (!this.isRunning || this.#isWritten) return;
     this.cancel();
     this.isScheduled = true;
   }
 
-  /** Cancels a running rewrite and removes its temporary file. */
+  /**
+   * Cancels a running rewrite and removes its temporary file. One that has its snapshot finishes.
+   */
   cancel(): void {
+    if (this.#isWritten) this.#log.settle();
     if (!this.isRunning) return;
     this.#host.log('notice', `Killing running AOF rewrite child: ${this.#host.pid}`);
     this.#host.bases.cancel();
     this.#host.disk.unlink(this.#temporaryPath, () => {});
     this.startedSeconds = never;
+  }
+
+  get #isBusy(): boolean {
+    return this.#host.bases.isBusy || this.#log.isUpdating;
   }
 
   /** True while the disk is not accepting the pending changes; see `#switchFile`. */
@@ -224,7 +237,20 @@ export class LogRewrite {
     // The snapshot will include any changes that could not be written. If they also went to the new
     // file, they would be applied twice.
     if (log.stream.length > 0 || log.loss !== undefined) return alreadyLogged;
-    return this.#logged(log.beginIncrement());
+    let outcome: Failure | undefined;
+    log.beginIncrement((failed) => {
+      outcome = this.#logged(failed);
+      if (this.isRunning) this.#switched(failed);
+    });
+    return outcome;
+  }
+
+  /** See (3). */
+  #switched(failed: Failure | undefined): void {
+    if (failed !== undefined) {
+      this.#host.bases.cancel();
+      this.#ended(failed);
+    } else if (this.#isWritten) this.#adopt();
   }
 
   #noteOutcome(failed: Failure | undefined): void {
@@ -280,16 +306,22 @@ export class LogRewrite {
 
   // Completion.
 
-  #ended(unwritten: Failure | undefined): Failure | undefined {
-    const log = this.#log;
-    if (unwritten === undefined) {
-      const path = this.#temporaryPath;
-      this.#host.log('notice', `Successfully created the temporary AOF base file ${path}`);
-      this.#host.log('notice', 'Background AOF rewrite terminated with success');
-    } else {
+  #written(failed: Failure | undefined): void {
+    if (failed !== undefined) {
       this.#host.log('warning', 'Background AOF rewrite terminated with error');
+      this.#ended(failed);
+      return;
     }
-    const failed = unwritten ?? (log.isOurs() ? this.#logged(this.#adopt()) : alreadyLogged);
+    const path = this.#temporaryPath;
+    this.#host.log('notice', `Successfully created the temporary AOF base file ${path}`);
+    this.#host.log('notice', 'Background AOF rewrite terminated with success');
+    this.#isWritten = true;
+    if (!this.#log.isUpdating) this.#adopt();
+  }
+
+  #ended(failed: Failure | undefined): void {
+    const log = this.#log;
+    this.#isWritten = false;
     this.#noteOutcome(failed);
     this.failuresInARow = this.isLastGood ? 0 : this.failuresInARow + 1;
     this.#host.disk.unlink(this.#temporaryPath, () => {});
@@ -304,12 +336,15 @@ export class LogRewrite {
     }
     this.lastSeconds = this.#seconds - this.startedSeconds;
     this.startedSeconds = never;
-    return failed;
   }
 
   /** Installs the snapshot as the base. */
-  #adopt(): Failure | undefined {
+  #adopt(): void {
     const log = this.#log;
+    if (!log.isOurs()) {
+      this.#ended(alreadyLogged);
+      return;
+    }
     const { directory, state, writer } = log;
     const isStarting = state === 'starting';
     assert(state === 'off' || writer.isOpen, 'rewrite: an incremental file follows the snapshot');
@@ -317,40 +352,55 @@ export class LogRewrite {
     let manifest = withNewBase(old, directory.logName, this.#form === 'rdb');
     const base = manifest.base?.name ?? '';
     const baseFailure = this.#rename('base', base);
-    if (baseFailure !== undefined) return baseFailure;
+    if (baseFailure !== undefined) {
+      this.#ended(this.#logged(baseFailure));
+      return;
+    }
     if (isStarting) manifest = withNewIncrement(manifest, directory.logName);
     const increment = isStarting ? lastIncrement(manifest)?.name : undefined;
     const incrementFailure = increment === undefined ? undefined : this.#rename('incr', increment);
     if (incrementFailure !== undefined) {
       this.#unlink(base);
-      return incrementFailure;
+      this.#ended(this.#logged(incrementFailure));
+      return;
     }
     manifest = withRewritten(manifest, state === 'off' ? 0 : 1);
     if (state !== 'on' && this.#host.keepsOldLog()) {
       manifest = { ...manifest, history: old.history };
     }
-    const unlisted = log.persist(manifest);
-    if (unlisted !== undefined) {
-      if (unlisted.step === 'syncDirectory') {
-        // A restart may find either manifest, so the files of both stay.
-        log.manifest = manifest;
-        return unlisted;
+    const home = this.#host.config.directory();
+    log.update(manifest, (unlisted) => {
+      if (unlisted === undefined) {
+        assert(log.manifest === manifest, 'rewrite: the old files outlive their manifest');
+        this.#adopted(old, base);
+        return;
       }
-      this.#unlink(base);
-      if (increment !== undefined) this.#unlink(increment);
-      return unlisted;
-    }
+      // After the rename, a restart may find either manifest, so the files of both stay.
+      if (unlisted.step === 'syncDirectory') log.manifest = manifest;
+      else if (log.loss === undefined && this.#host.config.directory() === home) {
+        this.#unlink(base);
+        if (increment !== undefined) this.#unlink(increment);
+      }
+      this.#ended(this.#logged(unlisted));
+    });
+  }
+
+  #adopted(old: Manifest, base: string): void {
+    const log = this.#log;
+    const { state, writer } = log;
     writer.logBytes = this.#sizeOf(base) + writer.fileBytes;
     log.baseBytes = writer.logBytes;
     if (state !== 'off') log.watchFiles();
     log.identifyBase();
-    assert(log.manifest === manifest, 'rewrite: the old files outlive their manifest');
-    log.deleteHistory();
-    this.#host.log('notice', 'Background AOF rewrite finished successfully', 'save');
-    if (isStarting) log.state = 'on';
-    if (state !== 'on') this.#host.replaced(old);
-    if (state !== 'off') writer.hasBase();
-    return undefined;
+    log.deleteHistory(() => {
+      this.#host.log('notice', 'Background AOF rewrite finished successfully', 'save');
+      if (state === 'starting') log.state = 'on';
+      if (state !== 'on') this.#host.replaced(old);
+      if (state !== 'off') writer.hasBase();
+      // A command may be running, if it has called `settle`.
+      this.#host.clock.soon(() => this.#host.synced());
+      this.#ended(undefined);
+    });
   }
 
   #rename(kind: 'base' | 'incr', name: string): Failure | undefined {

@@ -129,7 +129,7 @@ function make(policy: 'always' | 'everysec' | 'no', isSaving = false): Made {
     stream,
   );
   const file = new TestFile();
-  writer.use(file, 0);
+  writer.open(file, 0);
   const change = (word: string): void => {
     feed.command(0, [word]);
     feed.unitEnds(true);
@@ -218,7 +218,7 @@ test('writes stop waiting for an fsync of the previous file that takes too long'
   const { change, log, time, writer } = make('everysec');
   const next = new TestFile();
   change('a');
-  writer.use(next, 0);
+  writer.open(next, 0);
   change('b');
   time.nowMs += 1999;
   change('c');
@@ -310,7 +310,7 @@ test('data that a failed fsync may have lost counts as synced once a new base ha
   assert.deepEqual([writer.isDoubtful, writer.syncedAt], [true, 0]);
   writer.hasBase();
   assert.equal(writer.isDoubtful, true, 'the base is older than the failure');
-  writer.use(new TestFile(), 0);
+  writer.open(new TestFile(), 0);
   writer.hasBase();
   assert.deepEqual([writer.isDoubtful, writer.syncedAt], [false, writer.endAt]);
 });
@@ -328,11 +328,12 @@ test('writes go to a new file once the previous one is on disk', () => {
   const { change, file, woken, writer } = make('everysec');
   change('a');
   const next = new TestFile();
-  writer.use(next, 0);
+  writer.open(next, 0);
   change('b');
-  assert.deepEqual(file.calls, ['write', 'begin datasync', 'close']);
+  assert.deepEqual(file.calls, ['write', 'begin datasync']);
   assert.deepEqual([next.content, woken.length], ['', 0]);
   file.synced();
+  assert.equal(file.calls.at(-1), 'close');
   assert.equal(woken.length, 1);
   writer.flush(false);
   assert.equal(next.content, requestOf('b'));

@@ -9,6 +9,7 @@
  * A write does not wait for a running fsync of its own file. It is postponed, for up to 2 seconds,
  * only while the previous incremental file is being synced. Otherwise a crash could leave the new
  * data on disk while older data in the previous file is lost. Its reply waits (`fsync-policy.ts`).
+ * Between `pause` and `resume`, a write is postponed without a limit, because it has no file yet.
  *
  * The file contains only complete commands and transactions, except after a short write that could
  * not be undone.
@@ -93,13 +94,16 @@ export class LogWriter {
    * calls `abandon` before it returns false.
    */
   isOurs: (isPromised: boolean) => boolean = () => true;
+  /** Called if a write cannot wait for `resume`. It calls `resume` before it returns. */
+  hurry: () => void = () => {};
   /** Called when the first `count` buffered bytes are in the file. */
   written: (count: number) => void = () => {};
   readonly #host: WriterHost;
   readonly #stream: FeedStream;
-  /** Number of previous files that are still being synced. */
-  #endings = 0;
+  /** The files that have ended and are still being synced. They stay open until then. */
+  readonly #endings: File[] = [];
   #file: File | undefined;
+  #isPaused = false;
   /** Bytes of the file that are synced or being synced. */
   #syncedBytes = 0;
   #lastSyncSeconds: number;
@@ -189,29 +193,45 @@ export class LogWriter {
     return this.#writeProblem ?? this.#syncProblem;
   }
 
-  /**
-   * Switches to `file`, which already holds `fileBytes` bytes. Syncs and closes the previous file.
-   */
-  use(file: File, fileBytes: number): void {
+  /** Starts writing to `file`, which already holds `fileBytes` bytes. */
+  open(file: File, fileBytes: number): void {
+    this.pause();
+    this.resume(file, fileBytes);
+  }
+
+  /** Ends the current file and syncs it. Later changes stay in the buffer until `resume`. */
+  pause(): void {
     const old = this.#file;
+    this.#isPaused = true;
     this.#begun = this.#position;
-    if (old !== undefined) {
-      if (this.#syncedBytes !== this.fileBytes || this.pendingSyncs > 0) {
-        this.#endings++;
-        this.#syncInBackground(old, () => {
-          this.#endings--;
-        });
-      }
-      old.close(() => {});
-      this.#lastSyncSeconds = this.#seconds();
-    } else {
+    if (old === undefined) {
       // No file was open, so all earlier changes are in the base.
       this.#reached = this.#begun;
       this.#synced = this.#begun;
+      return;
     }
+    if (this.#syncedBytes !== this.fileBytes || this.pendingSyncs > 0) {
+      this.#endings.push(old);
+      this.#syncInBackground(old, () => {
+        this.#endings.splice(this.#endings.indexOf(old), 1);
+        this.#closeIfUnused(old);
+      });
+    }
+    this.#lastSyncSeconds = this.#seconds();
+  }
+
+  /** Continues in `file`, which already holds `fileBytes` bytes, or else in the previous file. */
+  resume(file?: File, fileBytes = 0): void {
+    this.#isPaused = false;
+    if (file === undefined) return;
+    this.abandon();
     this.#file = file;
     this.fileBytes = fileBytes;
     this.#syncedBytes = fileBytes;
+  }
+
+  #closeIfUnused(file: File): void {
+    if (file !== this.#file && !this.#endings.includes(file)) file.close(() => {});
   }
 
   /** Writes and syncs everything, then closes the file. */
@@ -232,8 +252,9 @@ export class LogWriter {
 
   /** Closes the file without writing to it again. */
   abandon(): void {
-    this.#file?.close(() => {});
+    const file = this.#file;
     this.#file = undefined;
+    if (file !== undefined) this.#closeIfUnused(file);
   }
 
   /** Clears earlier errors after the AOF was turned off and on again. */
@@ -255,7 +276,6 @@ export class LogWriter {
     this.#doubtfulAt = never;
     if (this.#reached.at < this.#begun.at) this.#reached = this.#begun;
     this.#synced = this.#reached;
-    this.#host.synced();
   }
 
   /** Called when the disk accepts data again. */
@@ -270,21 +290,30 @@ export class LogWriter {
    * of an event loop turn, and periodically. If `isForced` is set, the write is never postponed.
    */
   flush(isForced: boolean): void {
+    if (this.#isPaused) {
+      // A write that blocks for its own fsync gains nothing by waiting.
+      const blocks = this.syncsAlways && !this.syncsInBackground && this.#stream.length > 0;
+      if (!isForced && !blocks) return;
+      this.hurry();
+      assert(!this.#isPaused, 'AOF: a forced write has a file');
+    }
     const file = this.#file;
     if (file === undefined) return;
     if (this.#stream.length === 0) {
       if (this.#isBehindSync()) this.#sync(file);
       return;
     }
-    const isSyncing = this.#endings > 0 || (this.#policy === 'everysec' && this.pendingSyncs > 0);
-    if (this.#endings > 0 && !isForced && this.#postpones()) return;
+    const isEnding = this.#endings.length > 0;
+    const isSyncing = isEnding || (this.#policy === 'everysec' && this.pendingSyncs > 0);
+    if (isEnding && !isForced && this.#postpones()) return;
     if (!this.isOurs(this.isStrict || this.syncsAlways)) return;
     if (this.#write(file, isSyncing)) this.#sync(file);
   }
 
   /** Runs a blocking fsync and logs any error. */
   syncNow(): void {
-    const failed = this.#file?.syncNow();
+    // The process may exit before the background fsync of a previous file has run.
+    const failed = [...this.#endings, this.#file].map((file) => file?.syncNow()).find(Boolean);
     this.unsynced = failed;
     if (failed === undefined) this.#hasSynced();
     else this.#host.log('warning', `Fail to fsync the AOF file: ${failed.message}`);

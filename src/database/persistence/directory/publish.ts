@@ -30,17 +30,68 @@ export interface Move {
   readonly renameNow?: () => Failure | undefined;
 }
 
-/** Performs all steps. `write` fills the temporary file. */
-export function writeAndPublishNow(
-  disk: Disk,
-  move: Move,
-  write: (file: File) => Failure | undefined,
-): PublishFailure | undefined {
-  const file = disk.openNow(move.from, 'write');
-  if (file instanceof Failure) return failedAt('open', file);
-  const failed = failedAt('write', write(file)) ?? failedAt('sync', file.syncNow());
-  file.closeNow();
-  return failed ?? publishNow(disk, move);
+/** Takes a small file through the steps. Its fsyncs can run in the background. */
+export class Publication {
+  #state: 'written' | 'syncing' | 'renamed' | 'ended' = 'written';
+  readonly #disk: Disk;
+  readonly #move: Move;
+  readonly #file: File;
+
+  /** Creates the temporary file, which `write` fills. */
+  static begin(
+    disk: Disk,
+    move: Move,
+    write: (file: File) => Failure | undefined,
+  ): Publication | PublishFailure {
+    const file = disk.openNow(move.from, 'write');
+    if (file instanceof Failure) return new PublishFailure('open', file);
+    const failed = failedAt('write', write(file));
+    if (failed !== undefined) file.closeNow();
+    return failed ?? new Publication(disk, move, file);
+  }
+
+  private constructor(disk: Disk, move: Move, file: File) {
+    this.#disk = disk;
+    this.#move = move;
+    this.#file = file;
+  }
+
+  /**
+   * Performs the remaining steps, and continues through `event` after each fsync. `done` is not
+   * called if `finishNow` comes first.
+   */
+  finish(event: (work: () => void) => void, done: (failed?: PublishFailure) => void): void {
+    if (this.#state !== 'written') return;
+    const then = (next: Done<undefined>): Done<undefined> => {
+      return (failed) => event(() => this.#state === 'ended' || next(failed));
+    };
+    const end = (failed: PublishFailure | undefined): void => {
+      this.#state = 'ended';
+      done(failed);
+    };
+    const directorySynced = then((failed) => end(failedAt('syncDirectory', failed)));
+    const synced = then((unsynced) => {
+      this.#file.closeNow();
+      const failed = failedAt('sync', unsynced) ?? renameStep(this.#disk, this.#move);
+      this.#state = 'renamed';
+      if (failed !== undefined) end(failed);
+      else this.#disk.syncDirectory(directoryOf(this.#move.to), directorySynced);
+    });
+    this.#state = 'syncing';
+    this.#file.sync(synced);
+  }
+
+  /** Blocks for the remaining steps, without waiting for an fsync that is in the background. */
+  finishNow(): PublishFailure | undefined {
+    const state = this.#state;
+    assert(state !== 'ended', 'publish: a file is published once');
+    this.#state = 'ended';
+    if (state === 'renamed') return syncDirectoryStep(this.#disk, this.#move);
+    const unsynced = failedAt('sync', this.#file.syncNow());
+    if (state === 'syncing') this.#file.close(() => {});
+    else this.#file.closeNow();
+    return unsynced ?? publishNow(this.#disk, this.#move);
+  }
 }
 
 /** Publishes a copy of `original`, with its permissions. Leaves no temporary file. */
@@ -50,7 +101,7 @@ export function publishCopyNow(disk: Disk, original: string, move: Move): Failur
   const source = disk.openNow(original, 'read');
   if (source instanceof Failure) return source;
   const piece = new Uint8Array(Math.min(stat.sizeBytes, copiedBytesMax));
-  const failed = writeAndPublishNow(disk, move, (file) => {
+  const copy = Publication.begin(disk, move, (file) => {
     disk.chmodNow?.(move.from, stat.mode | ownerWriteBit);
     for (let at = 0; at < stat.sizeBytes;) {
       const count = source.readAtNow(at, piece, 0, piece.length) || failure('EIO');
@@ -62,6 +113,7 @@ export function publishCopyNow(disk: Disk, original: string, move: Move): Failur
     return undefined;
   });
   source.closeNow();
+  const failed = copy instanceof Failure ? copy : copy.finishNow();
   if (failed !== undefined) disk.unlinkNow(move.from);
   return failed;
 }
@@ -69,13 +121,24 @@ export function publishCopyNow(disk: Disk, original: string, move: Move): Failur
 /** Gives a complete and synced file its final name. */
 export function publishNow(
   disk: Pick<Disk, 'renameNow' | 'syncDirectoryNow'>,
+  move: Move,
+): PublishFailure | undefined {
+  return renameStep(disk, move) ?? syncDirectoryStep(disk, move);
+}
+
+function renameStep(
+  disk: Pick<Disk, 'renameNow'>,
   { from, renameNow, to }: Move,
 ): PublishFailure | undefined {
   assert(from !== to, 'publish: an incomplete file never has its final name');
-  return (
-    failedAt('rename', renameNow === undefined ? disk.renameNow(from, to) : renameNow()) ??
-    failedAt('syncDirectory', disk.syncDirectoryNow(directoryOf(to)))
-  );
+  return failedAt('rename', renameNow === undefined ? disk.renameNow(from, to) : renameNow());
+}
+
+function syncDirectoryStep(
+  disk: Pick<Disk, 'syncDirectoryNow'>,
+  { to }: Move,
+): PublishFailure | undefined {
+  return failedAt('syncDirectory', disk.syncDirectoryNow(directoryOf(to)));
 }
 
 /** Like `publishNow`, but only `renameNow` blocks. If that fails, `done` is called at once. */
