@@ -2,14 +2,16 @@
  * Measures the elapsed time of AOF replay, BGSAVE, full syncs and a restart, beside the peers.
  *
  *   node dist/bench/operations.js [--megabytes 500] [--data json,random,short,hashes,collections]
- *     [--operations replay,save,sync,diskless,restart] [--peers Redis,Valkey]
+ *     [--operations replay,save,sync,diskless,restart,base] [--peers Redis,Valkey]
+ *     [--value-bytes 2000]
  *
  * The size is the data set's memory in Redis. A peer can also be the path of another build's
  * starling-server.js, and `--peers ''` measures Starling alone.
  *
  * Each server replays the same AOF, saves, syncs two new replicas of its own kind in turn, and
- * restarts from its own RDB file. All processes may use both cores, and files are in the page
- * cache. The times of replay and restart include the start of the process.
+ * restarts from its own RDB file, alone and as the base of an AOF. All processes may use both
+ * cores, and files are in the page cache. The times of loading include the start of the process.
+ * `--value-bytes` is the mean size of the incompressible values.
  */
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +22,14 @@ import { sized } from './figures/measurement.ts';
 import { report } from './figures/summary.ts';
 import type { Command } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
-import { aofPath, type DataSet, dataSets, writeAof } from './harness/data-sets.ts';
+import {
+  aofPath,
+  type DataSet,
+  dataSets,
+  incompressible,
+  useAsBase,
+  writeAof,
+} from './harness/data-sets.ts';
 import { usualPeers } from './harness/peers.ts';
 import { exitOnSignals, Server, starlingProgram, temporaryDirectory } from './harness/server.ts';
 import { warmFile, warmMemory } from './harness/warm-memory.ts';
@@ -29,6 +38,7 @@ const titles: Readonly<Record<string, string>> = {
   replay: 'AOF replay',
   save: 'BGSAVE',
   restart: 'Restart',
+  base: 'Loading an AOF with an RDB base',
   sync: 'Full sync',
   diskless: 'Full sync with `repl-diskless-load`',
 };
@@ -39,6 +49,7 @@ const { values: options } = parseArgs({
   options: {
     megabytes: { type: 'string', default: '500' },
     data: { type: 'string', default: Object.keys(dataSets).join() },
+    'value-bytes': { type: 'string' },
     operations: { type: 'string', default: Object.keys(titles).join() },
     peers: { type: 'string', default: [...usualPeers.keys()].join() },
   },
@@ -93,7 +104,7 @@ async function run(
   const primary = await timed('replay', () => Server.start('redis', { ...kind, files, args }));
   await ask(primary, ['CONFIG', 'SET', 'appendonly', 'no', 'repl-diskless-sync-delay', '0']);
   const saved = join(files, 'dump.rdb');
-  if (operations.includes('save') || operations.includes('restart')) {
+  if (['save', 'restart', 'base'].some((name) => operations.includes(name))) {
     await timed('save', () => save(primary));
     await untilInfo(primary, 'persistence', 'rdb_bgsave_in_progress:0');
     renameSync(join(primary.directory, 'dump.rdb'), saved);
@@ -109,6 +120,16 @@ async function run(
     warmFile(saved);
     const restarted = await timed('restart', () => Server.start('redis', { ...kind, files }));
     await restarted.stop();
+  }
+  if (operations.includes('base')) {
+    const other = temporaryDirectory();
+    warmFile(saved);
+    useAsBase(saved, other);
+    const loaded = await timed('base', () =>
+      Server.start('redis', { ...kind, files: other, args }),
+    );
+    await loaded.stop();
+    rmSync(other, { recursive: true });
   }
   rmSync(saved, { force: true });
   return seconds;
@@ -150,5 +171,10 @@ exitOnSignals();
 await bundleIfOld();
 const directory = temporaryDirectory();
 process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
-for (const name of chosen(options.data, dataSets)) await measure(dataSets[name], directory);
+const valueBytes = options['value-bytes'];
+const sets: typeof dataSets = {
+  ...dataSets,
+  ...(valueBytes && { random: incompressible(Number(valueBytes)) }),
+};
+for (const name of chosen(options.data, sets)) await measure(sets[name], directory);
 process.exit(0);

@@ -4,7 +4,7 @@
  * The values come from a pool, which makes gigabytes quick to generate. No server gains from the
  * repetition, because each value is stored and compressed separately.
  */
-import { closeSync, fsyncSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
+import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { type Command, encode, randomSequence, writeDigits } from './commands.ts';
 
@@ -42,8 +42,14 @@ function jsonText(): string {
   });
 }
 
-function randomBytes(): string {
-  return String.fromCharCode(...times(1500 + (random() % 1000), () => random() % 256));
+export function incompressible(meanBytes: number): DataSet {
+  const length = (): number => Math.floor(0.75 * meanBytes + (random() % (meanBytes / 2)));
+  const value = (): string => Buffer.from(times(length(), () => random() % 256)).toString('latin1');
+  return {
+    title: 'incompressible values',
+    keyBytes: Math.round(1.1 * meanBytes + 50),
+    command: () => ['SET', `blob:${keyNumber}`, value()],
+  };
 }
 
 function userFields(): string[] {
@@ -78,11 +84,7 @@ export const dataSets: Readonly<Record<string, DataSet>> = {
     keyBytes: 470,
     command: () => ['SET', `order:${keyNumber}`, jsonText(), 'PXAT', `${nextWeekMs + random()}`],
   },
-  random: {
-    title: 'incompressible values',
-    keyBytes: 2250,
-    command: () => ['SET', `blob:${keyNumber}`, randomBytes()],
-  },
+  random: incompressible(2000),
   short: {
     title: 'short strings',
     keyBytes: 64,
@@ -102,11 +104,7 @@ export function writeAof(directory: string, { command, keyBytes }: DataSet, keys
   const requests = times(poolKeys, (i) => encode(command(i)));
   const numbersAt = requests.map((request) => request.indexOf(keyNumber));
   const pool = Buffer.from(requests.join(''), 'latin1');
-  const files = join(directory, dirname(aofPath));
-  const name = basename(aofPath);
-  mkdirSync(files, { recursive: true });
-  writeFileSync(join(files, 'appendonly.aof.manifest'), `file ${name} seq 1 type b\n`);
-  const file = openSync(join(files, name), 'w');
+  const file = openSync(listBase(directory, basename(aofPath)), 'w');
   for (let key = 0; key < keys;) {
     let at = 0;
     for (let i = 0; i < poolKeys && key < keys; at += requests[i++].length) {
@@ -117,4 +115,17 @@ export function writeAof(directory: string, { command, keyBytes }: DataSet, keys
   // Otherwise the kernel would write the file back during a measurement.
   fsyncSync(file);
   closeSync(file);
+}
+
+/** Moves an RDB file into a server's directory, as the base of an AOF. */
+export function useAsBase(rdbPath: string, directory: string): void {
+  renameSync(rdbPath, listBase(directory, 'appendonly.aof.1.base.rdb'));
+}
+
+/** Writes a manifest, and returns the path of its only file. */
+function listBase(directory: string, name: string): string {
+  const files = join(directory, dirname(aofPath));
+  mkdirSync(files, { recursive: true });
+  writeFileSync(join(files, 'appendonly.aof.manifest'), `file ${name} seq 1 type b\n`);
+  return join(files, name);
 }
