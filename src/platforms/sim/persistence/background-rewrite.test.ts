@@ -43,7 +43,7 @@ class Trial extends SimServer {
     const count = <Target extends object>(target: Target): Target =>
       new Proxy(target, {
         get(_, name) {
-          const method = Reflect.get(target, name);
+          const method = Reflect.get(target, name) as (() => unknown) | undefined;
           return typeof method === 'function' ? called(target, String(name), method) : method;
         },
       });
