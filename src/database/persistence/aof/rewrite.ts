@@ -13,8 +13,8 @@
  *     always equal the data set. A rewrite therefore cannot start until all pending changes have
  *     been written to the old incremental file.
  * (2) The old files remain authoritative until the manifest with the new base is on disk.
- * (3) The snapshot is written while the manifest that lists the new incremental file is synced. It
- *     becomes the base only if both have succeeded.
+ * (3) The snapshot is written while the manifest that lists the new incremental file is synced. The
+ *     rewrite waits for both, and the snapshot becomes the base only if both have succeeded.
  */
 
 import { assert } from '../../../common/base/assert.ts';
@@ -88,8 +88,8 @@ export class LogRewrite {
   readonly #host: RewriteHost;
   readonly #log: AppendOnlyLog;
   #form: BaseForm = 'rdb';
-  /** True once the snapshot of the running rewrite is complete. */
-  #isWritten = false;
+  /** Set once the snapshot of the running rewrite has ended. */
+  #snapshot: { readonly failed: Failure | undefined } | undefined;
   #delayMinutes = 0;
   #notBeforeSeconds = 0;
 
@@ -178,7 +178,7 @@ export class LogRewrite {
    * cancelled job has stopped.
    */
   beginAgain(): void {
-    if (!this.isRunning || this.#isWritten) return;
+    if (!this.isRunning || this.#snapshot !== undefined) return;
     this.cancel();
     this.isScheduled = true;
   }
@@ -187,7 +187,7 @@ export class LogRewrite {
    * Cancels a running rewrite and removes its temporary file. One that has its snapshot finishes.
    */
   cancel(): void {
-    if (this.#isWritten) this.#log.settle();
+    if (this.#snapshot !== undefined) this.#log.settle();
     if (!this.isRunning) return;
     this.#host.log('notice', `Killing running AOF rewrite child: ${this.#host.pid}`);
     this.#host.bases.cancel();
@@ -250,7 +250,7 @@ export class LogRewrite {
     if (failed !== undefined) {
       this.#host.bases.cancel();
       this.#ended(failed);
-    } else if (this.#isWritten) this.#adopt();
+    } else if (this.#snapshot !== undefined) this.#written(this.#snapshot.failed);
   }
 
   #noteOutcome(failed: Failure | undefined): void {
@@ -307,6 +307,8 @@ export class LogRewrite {
   // Completion.
 
   #written(failed: Failure | undefined): void {
+    this.#snapshot = { failed };
+    if (this.#log.isUpdating) return;
     if (failed !== undefined) {
       this.#host.log('warning', 'Background AOF rewrite terminated with error');
       this.#ended(failed);
@@ -315,13 +317,12 @@ export class LogRewrite {
     const path = this.#temporaryPath;
     this.#host.log('notice', `Successfully created the temporary AOF base file ${path}`);
     this.#host.log('notice', 'Background AOF rewrite terminated with success');
-    this.#isWritten = true;
-    if (!this.#log.isUpdating) this.#adopt();
+    this.#adopt();
   }
 
   #ended(failed: Failure | undefined): void {
     const log = this.#log;
-    this.#isWritten = false;
+    this.#snapshot = undefined;
     this.#noteOutcome(failed);
     this.failuresInARow = this.isLastGood ? 0 : this.failuresInARow + 1;
     this.#host.disk.unlink(this.#temporaryPath, () => {});
