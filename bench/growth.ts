@@ -29,11 +29,13 @@ const { positionals: wanted, values: options } = parseArgs({
   allowPositionals: true,
 });
 const growth = 10;
-const effort = options.quick ? 1 : 3;
+const effort = options.quick ? 1 : 2;
 /** A finding is measured again with this many times the effort, because it may be an outlier. */
 const confirmation = 3;
 
-function startServers(args: readonly string[]): Promise<Server[]> {
+function startServers(directives: readonly string[]): Promise<Server[]> {
+  // With a limit, each write checks the used memory.
+  const args = ['--maxmemory', '4gb', ...directives];
   const own = options.program === undefined ? {} : { program: [process.execPath, options.program] };
   return Promise.all([
     Server.start(options.program === undefined ? 'starling' : 'redis', { ...own, args }),

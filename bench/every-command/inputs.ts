@@ -45,6 +45,8 @@ const ordinary: Family = {
 const fivefold: Family = {
   fixtures: {
     bits: 'SET :bits <abcdefghijklmnopqrstuvwxy>',
+    zeros: 'SETRANGE :zeros 0 <.........................>',
+    weights: 'MSET ( w% % )',
     list: 'RPUSH :list ( % )',
     set: 'SADD :set ( k# )',
     others: 'SADD :others ( k#0 )',
@@ -52,8 +54,9 @@ const fivefold: Family = {
     rivals: 'ZADD :rivals ( %.#%3 k#0 )',
   },
   inputs: `
-    BITCOUNT :bits ; BITOP AND out :bits +bits
-    SORT :list
+    BITCOUNT :bits ; BITPOS :zeros 1 ; BITOP AND out :bits +bits
+    SORT :list ; SORT :set ALPHA ; SORT :list LIMIT 0 10 DESC
+    SORT :list BY w* +weights ; SORT :list BY w* LIMIT 0 10 GET w* +weights
     ZRANGE :zset 0 -1 WITHSCORES
     SUNIONSTORE out :set :others
     ZUNIONSTORE out 2 :zset :rivals`,

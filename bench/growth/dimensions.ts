@@ -15,6 +15,8 @@ export interface Dimension {
   readonly client?: string;
   /** A blocking command that each connection repeats. */
   readonly loop?: string;
+  /** Adds item # to the state of one other connection. */
+  readonly held?: string;
   /** Makes the size that of the names. */
   readonly padsNames?: boolean;
   /** Makes the size the value of a directive that needs a restart. */
@@ -28,7 +30,7 @@ function of(size: number, related: SubjectName[], all: Record<string, Details>):
 }
 
 const waiter = (loop: string): Details => ({ client: '', loop });
-const group = 'GROUP :group c# BLOCK 0 COUNT 1';
+const group = 'GROUP :group c# BLOCK 0 COUNT 1 NOACK';
 const library = `SHEBANG^name=l#\\nredis.register_function('f#',function()^return^1^end)`;
 
 export const dimensions: readonly Dimension[] = [
@@ -37,11 +39,35 @@ export const dimensions: readonly Dimension[] = [
     'list waiters': waiter('BLPOP :list 0'),
     'sorted set waiters': waiter('BZPOPMIN :zset 0'),
     'waiters with own keys and timeouts': waiter('BLPOP :list# 1000'),
+    'waiters with a shared and an own key': waiter('BLPOP :other# :list 0'),
+    'waiters for another type': waiter('BZPOPMIN :spare 0'),
+    'waiters for replicas': { client: 'SET :key v', loop: 'WAIT 1 0' },
   }),
   ...of(150, ['streams'], {
     'stream waiters of one group': waiter(`XREADGROUP ${group} STREAMS :stream >`),
     'stream waiters that claim': waiter(`XREADGROUP ${group} CLAIM 9000000 STREAMS :stream >`),
     'stream waiters for a later ID': waiter('XREAD BLOCK 0 STREAMS :stream 99999999999999-0'),
+    'stream waiters of another stream': {
+      setup: 'XGROUP CREATE :quiet :group $ MKSTREAM',
+      ...waiter(`XREADGROUP ${group} STREAMS :quiet >`),
+    },
+  }),
+  ...of(20, ['streams'], {
+    'stream waiters for any entry': waiter('XREAD BLOCK 0 STREAMS :stream $'),
+    'stream waiters of own groups': {
+      add: 'XGROUP CREATE :stream g# $',
+      client: '',
+      loop: 'XREADGROUP GROUP g# c BLOCK 0 NOACK STREAMS :stream >',
+    },
+  }),
+  ...of(6, ['keys'], { monitors: { client: 'MONITOR' } }),
+  ...of(1000, ['pubsub', 'clients'], {
+    'channels of one subscriber': { held: 'SUBSCRIBE :channel# & SSUBSCRIBE :channel#' },
+    'patterns of one subscriber': { held: 'PSUBSCRIBE :pattern#*' },
+  }),
+  ...of(300, ['keys', 'clients', 'tracking'], {
+    'keys watched by one client': { held: 'WATCH :key#' },
+    'prefixes of one client': { held: 'CLIENT TRACKING on BCAST PREFIX :prefix#:' },
   }),
   ...of(60, ['pubsub'], { 'subscribers of one channel': { client: 'SUBSCRIBE :channel' } }),
   ...of(300, ['pubsub'], {
@@ -82,6 +108,9 @@ export const dimensions: readonly Dimension[] = [
     'pending entries': {
       add: 'XADD :stream * f v & XREADGROUP GROUP :group :other STREAMS :stream >',
     },
+    'consumers with a pending entry': {
+      add: 'XADD :stream * f v & XREADGROUP GROUP :group c# STREAMS :stream >',
+    },
     'idempotent producers': { add: 'XADD :stream IDMP p# i * f v' },
   }),
   ...of(500, ['users'], {
@@ -101,9 +130,16 @@ export const dimensions: readonly Dimension[] = [
       setup: 'ACL SETUSER :user resetchannels',
       add: 'ACL SETUSER :user &p#:* &nobody',
     },
+    'selectors of a user': { add: 'ACL SETUSER :user (~p#:*^+get)' },
     'passwords of a user': { add: 'ACL SETUSER :user >p#' },
   }),
+  ...of(300, ['users', 'clients'], {
+    'clients with own users': {
+      add: 'ACL SETUSER u# on >p allkeys allchannels +@all',
+    },
+  }),
   ...of(300, ['scripts'], {
+    'scripts of EVAL': { add: 'EVAL return^# 0' },
     scripts: { add: 'SCRIPT LOAD return^#' },
     'function libraries': { add: `FUNCTION LOAD ${library}`, remove: 'FUNCTION DELETE l#' },
   }),

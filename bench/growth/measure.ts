@@ -19,7 +19,8 @@ export interface Cost {
 const pipelineUs = 2000;
 const calibrations = 3;
 const runsPerEffort = 3;
-const warmUpRunsPerEffort = 10;
+/** V8 optimizes a function after some thousand calls. A warm-up ends at either limit. */
+const warmUpPerEffort = { calls: 10_000, us: 60_000 };
 
 /** Returns the cost of each step. Starling is the first of `states`. */
 export async function measure(
@@ -46,10 +47,11 @@ export async function measure(
 async function calibrate(state: State, probe: Probe): Promise<number> {
   const countMax = state.countMax(probe);
   let count = 1;
+  // A run during which V8 compiles says nothing about the command, so the fastest run counts.
+  let callUs = Number.POSITIVE_INFINITY;
   for (let i = 0; i < calibrations && count < countMax; i++) {
-    const us = Math.max(...(await state.run(probe, count)));
-    if (2 * us > pipelineUs) break;
-    count = Math.min(countMax, Math.ceil((count * pipelineUs) / us));
+    callUs = Math.min(callUs, Math.max(...(await state.run(probe, count))) / count);
+    count = Math.min(countMax, 2 ** Math.ceil(Math.log2(Math.max(1, pipelineUs / callUs))));
   }
   return count;
 }
@@ -58,8 +60,9 @@ async function calibrate(state: State, probe: Probe): Promise<number> {
 async function warmUp(state: State, probe: Probe, effort: number): Promise<void> {
   if (state.warmed.has(probe.steps[0]) && effort === 1) return;
   state.warmed.add(probe.steps[0]);
-  const count = await calibrate(state, probe);
-  for (let run = 0; run < warmUpRunsPerEffort * effort && count > 1; run++) {
-    await state.run(probe, count);
+  const count = Math.min(state.countMax(probe), 4 * (await calibrate(state, probe)));
+  let [calls, us] = [effort * warmUpPerEffort.calls, effort * warmUpPerEffort.us];
+  for (; count > 1 && calls > 0 && us > 0; calls -= count) {
+    for (const stepUs of await state.run(probe, count)) us -= stepUs;
   }
 }

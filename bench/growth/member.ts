@@ -9,7 +9,7 @@ export interface Role {
   readonly setup: readonly string[];
   /** An encoded blocking request, which is sent again after each reply. */
   readonly loop: string | undefined;
-  /** Called when data arrives. */
+  /** Called when a connection with a `loop` receives data. */
   readonly heard: () => void;
 }
 
@@ -30,8 +30,8 @@ export class Member {
     // Some probes kill members.
     socket.on('error', () => {});
     socket.on('data', (bytes: Buffer) => {
-      heard();
       if (loop === undefined) return;
+      heard();
       setupReplies -= replies.take(bytes, bytes.length);
       for (; setupReplies < 0; setupReplies++) socket.write(loop);
     });

@@ -30,6 +30,7 @@ export class State {
   readonly #members: Member[] = [];
   readonly #pipelines = new Map<string, Buffer>();
   readonly #commands = new Set<string>();
+  #holder: Client | undefined;
   #hasHeard = false;
 
   private constructor(server: Server, dimension: Dimension, size: number) {
@@ -50,12 +51,14 @@ export class State {
     await state.#sendIfKnown(dimension.setup, [0]);
     await state.#sendIfKnown(dimension.add, state.#items(size));
     if (dimension.client !== undefined) await state.#connect(state.#items(size));
+    if (dimension.held !== undefined) await state.#hold(dimension.held);
     await state.#settle();
     return state;
   }
 
   async clear(): Promise<void> {
     for (const member of this.#members) member.close();
+    this.#holder?.close();
     await this.#sendIfKnown(this.#dimension.remove, this.#items(this.#size));
     await this.#sendIfKnown(this.#dimension.teardown, [0]);
     await this.#sendIfKnown(clearing, [0]);
@@ -72,11 +75,11 @@ export class State {
   /** The greatest number of calls in a pipeline that leaves the state at about its size. */
   countMax({ steps }: Probe): number {
     if (steps.includes(actions.idle)) return 1;
-    const { add, client, loop } = this.#dimension;
-    const hasItems = add !== undefined || client !== undefined;
-    const changes = steps.length > 1 || (loop !== undefined && /ADD|PUSH/.test(steps[0]));
+    const { add, loop } = this.#dimension;
+    const serves = loop !== undefined && /ADD|PUSH/.test(steps[0]);
+    const changes = serves || (steps.length > 1 && (add !== undefined || /[#$(]/.test(`${steps}`)));
     const bytes = Math.max(...steps.map((step) => this.#requests(step, 0).join('').length));
-    const count = hasItems && changes ? changedShare * this.#size : callsMax;
+    const count = changes ? changedShare * this.#size : callsMax;
     return Math.ceil(Math.min(count, callsMax, pipelineBytesMax / bytes));
   }
 
@@ -152,6 +155,13 @@ export class State {
       });
       await Promise.all(opened);
     }
+  }
+
+  async #hold(step: string): Promise<void> {
+    const setup = this.#items(this.#size).flatMap((item) => this.#requests(step, item));
+    this.#holder = new Client(this.#server);
+    // A subscriber's PING has the usual reply in RESP3.
+    await this.#holder.exchange([Buffer.from(encode(['HELLO', '3']) + setup.join(''))]);
   }
 
   /** Waits until the members have received their replies and have blocked again. */

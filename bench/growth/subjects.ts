@@ -63,7 +63,8 @@ export const subjects = {
       CLIENT KILL ADDR 127.0.0.1:1
       CLIENT UNBLOCK 999999999
       CLIENT PAUSE 1000 WRITE & CLIENT UNPAUSE
-      ACL SETUSER :visitor on & ACL DELUSER :visitor`,
+      ACL SETUSER default on
+      ACL SETUSER :visitor% on ; ACL DELUSER :visitor%`,
   },
   queues: {
     repeated: `LPUSH :list v & LPOP :list
@@ -93,7 +94,9 @@ export const subjects = {
   },
   references: {
     repeated: `XADD :stream MAXLEN 1000 ACKED * f v
+      XCLAIM :stream :group :me 0 1-1 FORCE JUSTID & XACKDEL :stream :group DELREF IDS 1 1-1
       XDELEX :stream ACKED IDS 1 1-#
+      XDELEX :stream ACKED IDS 1 0-1
       XDELEX :stream DELREF IDS 1 0-1`,
   },
   pubsub: {
@@ -116,7 +119,7 @@ export const subjects = {
     fixture: 'ACL SETUSER :user reset on >password allkeys allchannels +@all',
     repeated: `AUTH :user password & SET :key v & PUBLISH :nobody m & AUTH default none`,
     rare: `AUTH :stranger% password
-      ACL SETUSER :visitor on ; ACL DELUSER :visitor
+      ACL SETUSER :visitor% on ; ACL DELUSER :visitor%
       ACL SETUSER :user on
       ACL GETUSER default
       ACL LOG 1`,
