@@ -82,7 +82,7 @@ function others(n: number, id: number): Part[][] {
     ['VREM', 'vectors', n % 150],
     ['VRANGE', 'vectors', '-', '+', 20],
     ['VSIM', 'vectors', 'VALUES', 2, n, 77, 'COUNT', 3],
-    ['XTRIM', 'stream', 'MAXLEN', 800],
+    ['XTRIM', 'stream', 'MAXLEN', 800, n % 2 === 0 ? 'KEEPREF' : 'DELREF'],
     ['XADD', 'stream', 'IDMP', `p${n % 9}`, id - n, '*', 'f', 'again'],
     ['XAUTOCLAIM', 'stream', `g${n % 2}`, `c${n % 7}`, 0, 0, 'COUNT', 5],
     ['XREADGROUP', 'GROUP', 'g0', 'late', 'COUNT', 2, 'CLAIM', 0, 'STREAMS', 'stream', '>'],
@@ -94,6 +94,9 @@ function others(n: number, id: number): Part[][] {
 function filled(): TestEngine {
   const engine = testEngine(families);
   for (const group of ['g0', 'g1']) engine.run('XGROUP', 'CREATE', 'stream', group, 0, 'MKSTREAM');
+  // With this many groups, ACKED builds the index of referrers.
+  for (let i = 2; i < 20; i++) engine.run('XGROUP', 'CREATE', 'stream', `g${i}`, 0);
+  engine.run('XDELEX', 'stream', 'ACKED', 'IDS', 1, 1);
   for (const key of ['series:0', 'sums']) engine.run('TS.CREATE', key);
   engine.run('TS.CREATERULE', 'series:0', 'sums', 'AGGREGATION', 'sum', 10);
   for (let n = 0; n < 1000; n++) {

@@ -14,7 +14,7 @@ import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
 import type { Element } from '../structures/element.ts';
 
-const nameWords = 10;
+const nameWords = 11;
 /** Byte offset of the name in a block. */
 const nameAt = 4 * nameWords;
 const lengthWord = 0;

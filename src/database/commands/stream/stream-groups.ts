@@ -5,7 +5,7 @@ import { Id } from '../../../storage/structures/id.ts';
 import { streamWords } from '../../../storage/values/stream/stream-cursor.ts';
 import { groupWords, pendingCount } from '../../../storage/values/stream/stream-groups.ts';
 import { parseStreamBound } from '../../../storage/values/stream/stream-id.ts';
-import { int64At, setIdAt, setInt64At } from '../../../storage/values/stream/stream-words.ts';
+import { int64At, setInt64At } from '../../../storage/values/stream/stream-words.ts';
 import { encodings, rootOf, types } from '../../../storage/values/value.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
@@ -133,7 +133,7 @@ function setid(ctx: Context): void {
   else if (parseStreamBound(args.bytes, args.start(4), args.end(4), 0, id) !== 'whole') {
     idArgument(args, 4, id);
   }
-  setIdAt(arena, group, groupWords.lastId, id);
+  ctx.keyspace.values.streams.groups.setLastId(group, id);
   setInt64At(arena, group, groupWords.entriesRead, entriesRead(ctx, ctx.write(2)));
   reply.ok();
   ctx.dirty(1);

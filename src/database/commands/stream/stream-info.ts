@@ -89,7 +89,9 @@ function groups(ctx: Context): void {
     const group = blockIn(arena, list, i);
     reply.map(6);
     nameFact(ctx, group);
-    integerFact(reply, 'consumers', consumersOf(arena, group).length);
+    const hidden = keeperOf(arena, group) === 0 ? 0 : 1;
+    const all = blockCount(arena, arena.i32(group, groupWords.consumers));
+    integerFact(reply, 'consumers', all - hidden);
     integerFact(reply, 'pending', pendingCount(arena, group));
     replyProgress(ctx, root, group);
   }

@@ -10,7 +10,7 @@ import { eventClasses } from '../../../storage/keyspace/events.ts';
 import { Element } from '../../../storage/structures/element.ts';
 import { Id } from '../../../storage/structures/id.ts';
 import { IdList } from '../../../storage/structures/id-list.ts';
-import { blockCount, blockIn, readName } from '../../../storage/values/named-blocks.ts';
+import { readName } from '../../../storage/values/named-blocks.ts';
 import { deletedIdText, producedMark } from '../../../storage/values/stream/produced-text.ts';
 import type { StreamTrim } from '../../../storage/values/stream/stream.ts';
 import {
@@ -18,7 +18,6 @@ import {
   smallestId,
   streamWords,
 } from '../../../storage/values/stream/stream-cursor.ts';
-import { groupWords } from '../../../storage/values/stream/stream-groups.ts';
 import { streamIdText } from '../../../storage/values/stream/stream-id.ts';
 import { idAt, setIdAt } from '../../../storage/values/stream/stream-words.ts';
 import { rootOf, types } from '../../../storage/values/value.ts';
@@ -33,12 +32,6 @@ const answers = { unknown: -1, deleted: 1, referenced: 2 } as const;
 
 const id = new Id();
 const name = new Element();
-/**
- * The position of the group that last kept an entry from being deleted. The next search starts
- * there, so that the groups that acknowledge an entry one after another are not all checked each
- * time. It affects no result.
- */
-let laggardAt = 0;
 
 /** XDELEX key [KEEPREF | DELREF | ACKED] IDS count id [id ...] */
 export function xdelex(ctx: Context): void {
@@ -116,35 +109,21 @@ function readIds(
 /** Deletes an entry if the policy allows it. Returns the reply code. */
 function remove(ctx: Context, ref: number, each: Id, policy: ReferencePolicy): number {
   const { streams } = ctx.keyspace.values;
-  if (policy === 'acked' && !isSettled(ctx, ref, each)) return answers.referenced;
+  if (policy === 'acked') {
+    const { groups } = streams;
+    const root = rootOf(ctx.keyspace.arena, ref);
+    if (!groups.isReadByAll(root, each) || groups.isPending(root, each)) return answers.referenced;
+  }
   if (policy === 'delref') forget(ctx, ref, each);
   return streams.delete(ref, each) ? answers.deleted : answers.unknown;
-}
-
-/** Returns true if every group has read the entry and acknowledged it. */
-function isSettled({ keyspace }: Context, ref: number, each: Id): boolean {
-  const { arena, values } = keyspace;
-  const list = arena.i32(rootOf(arena, ref), streamWords.groups);
-  const count = blockCount(arena, list);
-  for (let i = 0; i < count; i++) {
-    const at = (laggardAt + i) % count;
-    const group = blockIn(arena, list, at);
-    const hasRead = idAt(arena, group, groupWords.lastId, id).compare(each) >= 0;
-    if (hasRead && values.streams.groups.findPending(group, each) === 0) continue;
-    laggardAt = at;
-    return false;
-  }
-  return true;
 }
 
 /** Removes the entry from the pending list of every group. */
 function forget(ctx: Context, ref: number, each: Id): void {
   const { args, keyspace } = ctx;
   const { arena, values } = keyspace;
-  const list = arena.i32(rootOf(arena, ref), streamWords.groups);
-  for (let i = 0; i < blockCount(arena, list); i++) {
-    const group = blockIn(arena, list, i);
-    if (!values.streams.groups.acknowledge(group, each)) continue;
+  for (const group of values.streams.groups.holders(rootOf(arena, ref), each)) {
+    values.streams.groups.acknowledge(group, each);
     ctx.dirty(1);
     if (!ctx.isFed) continue;
     readName(arena, group, name);
@@ -207,7 +186,10 @@ export function trimWith(
       values.streams.deleteNode(ref, last);
     } else {
       for (const each of entries) {
-        isMore = isExcess(each, 0);
+        // A group that has not read this entry has not read the later ones either.
+        isMore =
+          isExcess(each, 0) &&
+          (policy !== 'acked' || values.streams.groups.isReadByAll(root, each));
         if (!isMore) break;
         if (remove(ctx, ref, each, policy) === answers.deleted) removed.push(each);
       }

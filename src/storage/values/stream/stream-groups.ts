@@ -4,6 +4,7 @@
  *
  *   group      1 PEL | 2 consumers | 3 delivery index, 0 for none (stream-deliveries.ts)
  *              4-7 last ID | 8, 9 entries read, -1 if unknown
+ *              10 the stream's index of referrers, 0 for none (stream-referrers.ts)
  *   consumer   1 its pending IDs | 2, 3 last seen | 4, 5 last active, -1 for never
  *   PEL        ID ──▶ 0 consumer | 1, 2 delivery time | 3, 4 delivery count      (an ID tree)
  *
@@ -34,9 +35,10 @@ import {
   isNameless,
   removeBlock,
 } from '../named-blocks.ts';
-import { streamWords } from './stream-cursor.ts';
+import { greatestId, streamWords } from './stream-cursor.ts';
 import { DeliveryOrder, pendingWords } from './stream-deliveries.ts';
-import { int64At, setIdAt, setInt64At } from './stream-words.ts';
+import { Referrers } from './stream-referrers.ts';
+import { idAt, int64At, setIdAt, setInt64At } from './stream-words.ts';
 
 export const groupWords = {
   pending: 1,
@@ -44,6 +46,7 @@ export const groupWords = {
   order: 3,
   lastId: 4,
   entriesRead: 8,
+  referrers: 10,
 } as const;
 export const consumerWords = { pending: 1, seen: 2, active: 4 } as const;
 const pendingWordCount = 5;
@@ -53,6 +56,9 @@ export const releasedMax = 2 ** 40;
 export const deliveriesMax = 2 ** 63;
 /** Reading this many pending entries takes about as long as one update of the delivery index. */
 const scannedPerRelease = 32;
+/** With at most this many groups, visiting all is cheaper than maintaining an index. */
+const visitedGroupsMax = 16;
+const lowestId = new Id();
 const noName = new Uint8Array(0);
 
 /** Returns the number of pending entries of a group or consumer. */
@@ -97,6 +103,17 @@ export function isReleased(view: View, owner: number, deliveredMs: number): bool
   return deliveredMs < releasedMax && isNameless(view, owner);
 }
 
+/** Returns the index of referrers that the groups in the list share, or 0. */
+export function referrersOf(view: View, list: number): number {
+  return list === 0 ? 0 : view.i32(blockIn(view, list, 0), groupWords.referrers);
+}
+
+export function setReferrers(arena: Arena, list: number, index: number): void {
+  for (let i = 0; i < blockCount(arena, list); i++) {
+    arena.setI32(blockIn(arena, list, i), groupWords.referrers, index);
+  }
+}
+
 export class StreamGroups {
   /**
    * The number of consumers with an empty name in all streams. The keeper is such a consumer, so if
@@ -108,12 +125,20 @@ export class StreamGroups {
   readonly #cursor: IdCursor;
   readonly #id = new Id();
   readonly #order: DeliveryOrder;
+  readonly #referrers: Referrers;
+  /**
+   * The positions of the groups that last had an entry pending, and of the one that last had not
+   * read an entry. Searches start there. They affect no result.
+   */
+  #holdersAt: readonly number[] = [];
+  #laggardAt = 0;
 
   constructor(arena: Arena, trees: IdTrees) {
     this.#arena = arena;
     this.#trees = trees;
     this.#cursor = new IdCursor(arena);
     this.#order = new DeliveryOrder(arena);
+    this.#referrers = new Referrers(arena);
   }
 
   // Groups. `root` is the top-level block of their stream.
@@ -137,18 +162,89 @@ export class StreamGroups {
     arena.setI32(group, groupWords.pending, this.#trees.create(pendingWordCount));
     arena.setI32(group, groupWords.consumers, 0);
     arena.setI32(group, groupWords.order, 0);
-    setIdAt(arena, group, groupWords.lastId, lastId);
+    const list = arena.i32(root, streamWords.groups);
+    arena.setI32(group, groupWords.referrers, referrersOf(arena, list));
+    this.setLastId(group, lastId);
     setInt64At(arena, group, groupWords.entriesRead, entriesRead);
-    const list = addBlock(arena, arena.i32(root, streamWords.groups), group);
-    arena.setI32(root, streamWords.groups, list);
+    arena.setI32(root, streamWords.groups, addBlock(arena, list, group));
     return group;
+  }
+
+  /** Sets the last delivered ID. Only code that raises the ID may write it directly. */
+  setLastId(group: number, id: Id): void {
+    setIdAt(this.#arena, group, groupWords.lastId, id);
+    const index = this.#arena.i32(group, groupWords.referrers);
+    if (index !== 0 && this.#referrers.isRead(index, id)) this.#referrers.setFloor(index, id);
   }
 
   destroy(root: number, group: number): void {
     const arena = this.#arena;
     const list = removeBlock(arena, arena.i32(root, streamWords.groups), group);
     arena.setI32(root, streamWords.groups, list);
+    const index = arena.i32(group, groupWords.referrers);
+    if (list !== 0) this.#referrers.changeAll(index, arena.i32(group, groupWords.pending), -1);
+    else while (index !== 0 && this.#referrers.freeSome(index));
     while (this.#freePart(group));
+  }
+
+  // What the groups of a stream still need.
+
+  /** Returns true if every group has read the ID. */
+  isReadByAll(root: number, id: Id): boolean {
+    const arena = this.#arena;
+    const list = arena.i32(root, streamWords.groups);
+    const index = this.#indexOf(list);
+    if (index !== 0 && this.#referrers.isRead(index, id)) return true;
+    const count = blockCount(arena, list);
+    lowestId.copy(greatestId);
+    for (let i = 0; i < count; i++) {
+      const at = (this.#laggardAt + i) % count;
+      const lastId = idAt(arena, blockIn(arena, list, at), groupWords.lastId, this.#id);
+      if (lastId.compare(lowestId) >= 0) continue;
+      if (lowestId.copy(lastId).compare(id) >= 0) continue;
+      this.#laggardAt = at;
+      return false;
+    }
+    if (index !== 0) this.#referrers.setFloor(index, lowestId);
+    return true;
+  }
+
+  /** Returns true if the ID is pending in any group. */
+  isPending(root: number, id: Id): boolean {
+    const index = this.#indexOf(this.#arena.i32(root, streamWords.groups));
+    return (index === 0 ? this.holders(root, id).length : this.#referrers.count(index, id)) > 0;
+  }
+
+  /** Returns the groups in which the ID is pending, sorted by name. */
+  holders(root: number, id: Id): number[] {
+    const arena = this.#arena;
+    const list = arena.i32(root, streamWords.groups);
+    const index = this.#indexOf(list);
+    const count = blockCount(arena, list);
+    const wanted = index === 0 ? count : this.#referrers.count(index, id);
+    if (wanted === 0) return [];
+    const holds = (at: number) =>
+      at < count && this.findPending(blockIn(arena, list, at), id) !== 0;
+    let found = index === 0 ? [] : this.#holdersAt.filter(holds);
+    if (found.length < wanted) {
+      found = [];
+      for (let at = 0; at < count && found.length < wanted; at++) if (holds(at)) found.push(at);
+      if (index !== 0) this.#holdersAt = found;
+    }
+    return found.map((at) => blockIn(arena, list, at));
+  }
+
+  /** Returns the index of referrers, and builds it if necessary. Returns 0 for a few groups. */
+  #indexOf(list: number): number {
+    const arena = this.#arena;
+    const known = referrersOf(arena, list);
+    if (known !== 0 || blockCount(arena, list) <= visitedGroupsMax) return known;
+    const index = this.#referrers.create();
+    for (let i = 0; i < blockCount(arena, list); i++) {
+      this.#referrers.changeAll(index, arena.i32(blockIn(arena, list, i), groupWords.pending), 1);
+    }
+    setReferrers(arena, list, index);
+    return index;
   }
 
   // Consumers of a group.
@@ -190,6 +286,7 @@ export class StreamGroups {
     const id = this.#id;
     const own = arena.i32(consumer, consumerWords.pending);
     const pending = arena.i32(group, groupWords.pending);
+    this.#referrers.changeAll(arena.i32(group, groupWords.referrers), own, -1);
     for (let isMore = cursor.first(own); isMore; isMore = cursor.next()) {
       this.findPending(group, cursor.readId(id));
       this.#leaveOrder(group, id);
@@ -323,6 +420,7 @@ export class StreamGroups {
     const trees = this.#trees;
     const former = trees.word(pendingWords.consumer);
     if (former !== 0) this.#leaveOrder(group, id);
+    else this.#referrers.change(arena.i32(group, groupWords.referrers), id, 1);
     trees.setWord(pendingWords.consumer, consumer);
     this.#setDelivery(atMs, deliveries);
     this.#enterOrder(group, id, atMs);
@@ -339,6 +437,7 @@ export class StreamGroups {
     this.#leaveOrder(group, id);
     this.#trees.removeFound(arena.i32(group, groupWords.pending));
     this.#trees.remove(arena.i32(consumer, consumerWords.pending), id);
+    this.#referrers.change(arena.i32(group, groupWords.referrers), id, -1);
     return true;
   }
 
@@ -362,6 +461,7 @@ export class StreamGroups {
     const pending = trees.copy(arena.i32(group, groupWords.pending));
     arena.setI32(copied, groupWords.pending, pending);
     arena.setI32(copied, groupWords.order, 0);
+    arena.setI32(copied, groupWords.referrers, 0);
     const consumers = arena.i32(group, groupWords.consumers);
     let list = 0;
     for (let i = 0; i < blockCount(arena, consumers); i++) {
@@ -384,7 +484,8 @@ export class StreamGroups {
   bytesUsed(root: number): number {
     const arena = this.#arena;
     const groups = arena.i32(root, streamWords.groups);
-    let bytes = this.#listBytes(groups);
+    const index = referrersOf(arena, groups);
+    let bytes = this.#listBytes(groups) + (index === 0 ? 0 : this.#referrers.bytesUsed(index));
     for (let i = 0; i < blockCount(arena, groups); i++) {
       const group = blockIn(arena, groups, i);
       const order = arena.i32(group, groupWords.order);
@@ -423,6 +524,11 @@ export class StreamGroups {
     const arena = this.#arena;
     const list = arena.i32(root, streamWords.groups);
     if (list === 0) return false;
+    const index = referrersOf(arena, list);
+    if (index !== 0) {
+      if (!this.#referrers.freeSome(index)) setReferrers(arena, list, 0);
+      return true;
+    }
     const group = blockIn(arena, list, blockCount(arena, list) - 1);
     if (!this.#freePart(group)) dropLast(arena, root, streamWords.groups);
     return true;

@@ -14,8 +14,9 @@ import { relocateIdTree } from '../../structures/relocation.ts';
 import { blockCount, blockIn } from '../named-blocks.ts';
 import { streamWords } from './stream-cursor.ts';
 import { pendingWords } from './stream-deliveries.ts';
-import { consumerWords, groupWords } from './stream-groups.ts';
+import { consumerWords, groupWords, referrersOf, setReferrers } from './stream-groups.ts';
 import { memoryWords, messageWords, producerWords } from './stream-producers.ts';
+import { referrerWords } from './stream-referrers.ts';
 import { idAt } from './stream-words.ts';
 
 /**
@@ -29,9 +30,10 @@ export function* relocateStream(mover: Relocator, root: Locator): Walk {
     mover.moveAt(leaf, word);
     return true;
   });
-  for (const group of blocksOf(mover, mover.within(root, streamWords.groups))) {
-    yield* relocateGroup(mover, group);
-  }
+  const groups = mover.within(root, streamWords.groups);
+  for (const group of blocksOf(mover, groups)) yield* relocateGroup(mover, group);
+  const referrers = (): number => moveReferrers(mover, groups());
+  yield* relocateIdTree(mover, mover.within(referrers, referrerWords.counts));
   const memory = mover.within(root, streamWords.producers);
   const messages = mover.within(memory, memoryWords.messages);
   yield* relocateIdTree(mover, messages);
@@ -84,6 +86,13 @@ function* blocksOf(
       return moved;
     };
   }
+}
+
+function moveReferrers(mover: Relocator, groups: number): number {
+  const index = referrersOf(mover.arena, groups);
+  const moved = mover.move(index);
+  if (moved !== index) setReferrers(mover.arena, groups, moved);
+  return moved;
 }
 
 function moveConsumer(mover: Relocator, consumer: number, pending: number): number {
