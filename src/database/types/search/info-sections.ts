@@ -57,7 +57,7 @@ const sections: Readonly<Record<string, (state: State) => InfoField[]>> = {
     return [['version', parts.join('.')]];
   },
   indexes({ catalog, indexes }) {
-    const entries = catalog?.entries ?? [];
+    const entries = [...(catalog?.entries ?? [])];
     const building = sum(entries, ({ scan }) => Number(scan !== undefined));
     return [
       ['number_of_indexes', entries.length],
@@ -138,7 +138,7 @@ function stateOf(engine: InfoSectionsEngine): State {
   return {
     engine,
     catalog,
-    indexes: catalog?.entries.flatMap(({ content }) => content ?? []) ?? [],
+    indexes: [...(catalog?.entries ?? [])].flatMap(({ content }) => content ?? []),
   };
 }
 

@@ -66,6 +66,17 @@ export interface IndexEntry extends StoredIndex {
   textBytes: number;
   /** The same for its `definedBytes`. */
   definedBytes: number;
+  /**
+   * What the index added to the catalog's `heapBytes` and `spareBytes` when it was last measured.
+   */
+  readonly measured: Sizes;
+  /** Call after changing the index's content, fields or aliases. */
+  readonly resized: () => void;
+}
+
+interface Sizes {
+  heapBytes: number;
+  spareBytes: number;
 }
 
 /** The estimated heap sizes of an empty index and of each of its fields. */
@@ -83,10 +94,8 @@ export function catalogOf({ auxiliary }: Keyspace): Catalog {
 }
 
 export class Catalog implements AuxiliaryState, KeyObserver {
-  /**
-   * The indexes of all databases. Adding or dropping an index replaces the array with a new one.
-   */
-  entries: readonly IndexEntry[] = [];
+  /** The indexes of all databases. */
+  readonly entries = new Set<IndexEntry>();
   /**
    * The version of the definitions. The nodes of a cluster compare their versions to find the
    * newest definitions (cluster/stamp.ts). It is 0 on a standalone server.
@@ -98,6 +107,9 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   /** The failed keys that all indexes list together. */
   readonly listedFailures = { count: 0 };
   readonly #directories = new Map<number, Directory>();
+  /** The sum of `measured` over all indexes. With `maxmemory`, each write reads it. */
+  readonly #measured: Sizes = { heapBytes: 0, spareBytes: 0 };
+  readonly #resized = new Set<IndexEntry>();
   readonly #keyspace: Keyspace;
   readonly #cursors: Cursors;
 
@@ -107,13 +119,26 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   }
 
   get heapBytes(): number {
-    let bytes = this.#cursors.bytes + this.textBytes;
-    for (const { aliases, content, definition, saved } of this.entries) {
-      bytes += indexBytes + fieldBytes * (definition.fields.length + aliases.size);
-      bytes += content?.bytes ?? 0;
+    return this.#cursors.bytes + this.textBytes + this.#sizes().heapBytes;
+  }
+
+  #sizes(): Sizes {
+    if (this.#resized.size === 0) return this.#measured;
+    for (const entry of this.#resized) {
+      const { aliases, content, definition, saved } = entry;
+      let bytes = indexBytes + fieldBytes * (definition.fields.length + aliases.size);
       for (const pieces of saved.values()) for (const piece of pieces) bytes += piece.length;
+      this.#setSizes(entry, bytes + (content?.bytes ?? 0), content?.spareBytes ?? 0);
     }
-    return bytes;
+    this.#resized.clear();
+    return this.#measured;
+  }
+
+  #setSizes({ measured }: IndexEntry, heapBytes: number, spareBytes: number): void {
+    this.#measured.heapBytes += heapBytes - measured.heapBytes;
+    this.#measured.spareBytes += spareBytes - measured.spareBytes;
+    measured.heapBytes = heapBytes;
+    measured.spareBytes = spareBytes;
   }
 
   get cursorCount(): number {
@@ -121,11 +146,16 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   }
 
   get spareBytes(): number {
-    return this.entries.reduce((sum, { content }) => sum + (content?.spareBytes ?? 0), 0);
+    return this.#sizes().spareBytes;
   }
 
   reclaim(): boolean {
-    return this.entries.some(({ content }) => content?.reclaim() === true);
+    for (const { content, resized } of this.entries) {
+      if (content?.reclaim() !== true) continue;
+      resized();
+      return true;
+    }
+    return false;
   }
 
   in(database: number): IndexEntry[] {
@@ -167,6 +197,10 @@ export class Catalog implements AuxiliaryState, KeyObserver {
       indexingUs: 0,
       textBytes: 0,
       definedBytes: 0,
+      measured: { heapBytes: 0, spareBytes: 0 },
+      resized: () => {
+        if (this.entries.has(entry)) this.#resized.add(entry);
+      },
     };
     const directory = this.#directories.get(database) ?? new Directory();
     this.#directories.set(database, directory);
@@ -176,8 +210,8 @@ export class Catalog implements AuxiliaryState, KeyObserver {
       else this.#countAlias(alias, 1);
     }
     directory.add(entry);
+    this.entries.add(entry);
     this.recount(entry);
-    this.entries = [...this.entries, entry];
     this.#keyspace.observers.add(this);
     return entry;
   }
@@ -189,6 +223,7 @@ export class Catalog implements AuxiliaryState, KeyObserver {
     this.definedBytes += definedBytes - entry.definedBytes;
     entry.textBytes = textBytes;
     entry.definedBytes = definedBytes;
+    entry.resized();
   }
 
   #countAlias({ length }: string, sign: 1 | -1): void {
@@ -200,13 +235,16 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   setAlias(entry: IndexEntry, alias: string): void {
     this.deleteAlias(entry.database, alias);
     entry.aliases.add(alias);
+    entry.resized();
     this.#directories.get(entry.database)!.aliases.set(alias, entry);
     this.#countAlias(alias, 1);
   }
 
   /** Returns false if there is no such alias. */
   deleteAlias(database: number, alias: string): boolean {
-    if (this.aliased(database, alias)?.aliases.delete(alias) !== true) return false;
+    const entry = this.aliased(database, alias);
+    if (entry?.aliases.delete(alias) !== true) return false;
+    entry.resized();
     this.#directories.get(database)!.aliases.delete(alias);
     this.#countAlias(alias, -1);
     return true;
@@ -222,10 +260,11 @@ export class Catalog implements AuxiliaryState, KeyObserver {
       for (const alias of entry.aliases) this.#countAlias(alias, -1);
       entry.subset = undefined;
       discardContent(entry);
+      this.entries.delete(entry);
+      this.#resized.delete(entry);
+      this.#setSizes(entry, 0, 0);
     }
-    const gone = new Set(dropped);
-    this.entries = this.entries.filter((entry) => !gone.has(entry));
-    if (this.entries.length === 0) this.#keyspace.observers.remove(this);
+    if (this.entries.size === 0) this.#keyspace.observers.remove(this);
   }
 
   /**
@@ -258,7 +297,7 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   }
 
   clear(): void {
-    this.drop(this.entries);
+    this.drop([...this.entries]);
     this.version = 0;
   }
 
@@ -342,4 +381,5 @@ export function discardContent(entry: IndexEntry): void {
   entry.content = undefined;
   entry.scan = undefined;
   entry.purge = undefined;
+  entry.resized();
 }

@@ -28,7 +28,7 @@ test('lookups by name, alias and key agree with a search of all indexes', () => 
   for (let step = 0; step < 600; step++) {
     changes[random.below(changes.length)]();
     const [database, wanted, key] = [random.below(3), name(), latin1Bytes(`_${word()}`)];
-    const all = catalog.entries.filter((entry) => entry.database === database);
+    const all = [...catalog.entries].filter((entry) => entry.database === database);
     const covering = all.filter((entry) => covers(entry, key, 1, key.length));
     const found = catalog.covering(database, key, 1, key.length);
     assert.ok(found.length === covering.length && covering.every((one) => found.includes(one)));

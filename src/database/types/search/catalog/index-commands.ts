@@ -170,7 +170,7 @@ function addIndex(ctx: Context, stored: StoredIndex): void {
   const { definition } = stored;
   const indexer = indexerOf(ctx.engine);
   const { catalog } = indexer;
-  if (catalog.entries.length >= indexesMax)
+  if (catalog.entries.size >= indexesMax)
     refuse('LIMIT_OVER', `A server is limited to ${indexesMax} indexes`);
   const aliasBytes = definedBytesOf([...stored.aliases].join('').length, 2 * stored.aliases.size);
   checkDefinitionSize(ctx, stored.synonyms.bytes, sizesOf(stored).definedBytes + aliasBytes);

@@ -32,6 +32,8 @@ const sliceUs = 1000;
  */
 const sliceStepsMax = 2000;
 const queuedKeysMax = 64;
+/** A slice looks at this many indexes besides those that are known to have work. */
+const visitedMax = 100;
 /**
  * If an index has at most this many documents, they are deleted synchronously, without a purge.
  */
@@ -70,10 +72,14 @@ class Indexer implements KeyObserver {
   readonly #purges = new Map<Purge, IndexEntry>();
   readonly #emptied = new WeakSet<IndexEntry>();
   /**
-   * The position in `catalog.entries` of the index that received background work last. Indexes are
-   * served round-robin, so that one long build does not delay the others.
+   * The indexes that may have background work. They are served round-robin, so that one long build
+   * does not delay the others.
    */
-  #turn = 0;
+  readonly #due = new Set<IndexEntry>();
+  /** Makes each index due in turn, for the work that only the passing of time causes. */
+  #turns: Iterator<IndexEntry, undefined> | undefined;
+  /** The last time at which the server was a replica. */
+  #replicaMs = 0;
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -157,7 +163,7 @@ class Indexer implements KeyObserver {
   /** Like `rescan`, but does not add the keys that SKIPINITIALSCAN has left out. */
   refresh(entry: IndexEntry): void {
     if (entry.content !== undefined) entry.scan = new Scan(entry.content.documents.lastId);
-    this.#engine.hasWork?.();
+    this.#schedule(entry);
   }
 
   /**
@@ -191,7 +197,7 @@ class Indexer implements KeyObserver {
     const { context, waits } = this.#engine;
     waits.begin(context.session, context.command, 'index');
     this.#awaited.add(entry);
-    this.#engine.hasWork?.();
+    this.#schedule(entry);
   }
 
   /** True if keys may be deleted, and the index has too many documents to delete synchronously. */
@@ -204,7 +210,7 @@ class Indexer implements KeyObserver {
   purge(entry: IndexEntry, options: PurgeOptions = {}): void {
     entry.purge = new Purge(entry.content!, options);
     this.#purges.set(entry.purge, entry);
-    this.#engine.hasWork?.();
+    this.#schedule(entry);
   }
 
   /**
@@ -227,18 +233,40 @@ class Indexer implements KeyObserver {
     const { keyspace } = this.#engine;
     const { entries } = this.catalog;
     this.settle();
-    if (entries.length === 0) keyspace.observers.remove(this);
+    if (entries.size === 0) keyspace.observers.remove(this);
     else this.#observe();
+    // A replica does not see its primary's queries, so it treats each index as in use. The idle
+    // time of a TEMPORARY index starts to count only when the replica is promoted.
+    if (keyspace.settings.expiry !== 'delete') this.#replicaMs = keyspace.nowMs;
+    for (let left = Math.min(entries.size, visitedMax); left > 0; left--)
+      this.#due.add(this.#next());
     let hasMore = false;
-    for (let i = 0; i < entries.length && !hasMore; i++) {
-      this.#turn = (this.#turn + 1) % entries.length;
-      hasMore = this.#maintain(entries[this.#turn], shouldYield);
+    for (const entry of [...this.#due]) {
+      if (hasMore) break;
+      this.#due.delete(entry);
+      if (!entries.has(entry)) continue;
+      hasMore = this.#maintain(entry, shouldYield);
+      entry.resized();
+      if (hasMore || !isCurrent(entry)) this.#due.add(entry);
     }
     for (const [purge, entry] of this.#purges) {
       if (entry.purge !== purge) this.#endPurge(purge, interrupted);
     }
     this.#wake();
     return hasMore;
+  }
+
+  /** Returns the next index in turn. The catalog must not be empty. */
+  #next(): IndexEntry {
+    const entry = this.#turns?.next().value;
+    if (entry !== undefined) return entry;
+    this.#turns = this.catalog.entries.values();
+    return this.#next();
+  }
+
+  #schedule(entry: IndexEntry): void {
+    this.#due.add(entry);
+    this.#engine.hasWork?.();
   }
 
   /** Deletes keys, propagates the deletions and returns their number. */
@@ -275,10 +303,8 @@ class Indexer implements KeyObserver {
   #maintain(entry: IndexEntry, shouldYield: () => boolean): boolean {
     const engine = this.#engine;
     const { nowMs } = engine.keyspace;
-    // A replica does not see its primary's queries, so it treats the index as in use. The idle time
-    // of a TEMPORARY index starts to count only when the replica is promoted.
-    const isReplica = engine.keyspace.settings.expiry !== 'delete';
-    if (isReplica || this.#awaited.has(entry)) entry.usedMs = nowMs;
+    if (this.#awaited.has(entry)) entry.usedMs = nowMs;
+    else if (this.#replicaMs > (entry.usedMs ?? 0)) entry.usedMs = this.#replicaMs;
     if (entry.purge !== undefined) return this.#continuePurge(entry, entry.purge, shouldYield);
     const settings = searchSettings({ engine });
     const content = this.start(entry);
@@ -372,6 +398,7 @@ class Indexer implements KeyObserver {
   #finish(entry: IndexEntry): void {
     entry.scan = undefined;
     entry.saved.clear();
+    entry.resized();
     for (const { index } of entry.content!.stores) index?.built?.();
   }
 

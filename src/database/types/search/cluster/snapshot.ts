@@ -43,7 +43,7 @@ export function snapshotOf(keyspace: Keyspace): Snapshot {
   const dictionaries = dictionariesOf({ keyspace });
   return {
     stamp: stampOf(keyspace),
-    indexes: catalogOf(keyspace).entries.map(describe),
+    indexes: [...catalogOf(keyspace).entries].map(describe),
     dictionaries: dictionaries.names.map((name) => [name, ...dictionaries.terms(name)!]),
   };
 }
@@ -98,7 +98,7 @@ function isListOf(value: unknown, isItem: (item: never) => boolean): boolean {
 export function adopt(ctx: Context, snapshot: Snapshot, skipsScan: boolean): void {
   const wanted = new Map(snapshot.indexes.map((one) => [`${one.database} ${one.name}`, one]));
   // Remove indexes and aliases first, because a new index or alias can reuse a removed name.
-  for (const entry of catalogOf(ctx.keyspace).entries) {
+  for (const entry of [...catalogOf(ctx.keyspace).entries]) {
     const { aliases, database, definition } = entry;
     const index = wanted.get(`${database} ${definition.name}`);
     if (index === undefined || !canAlterTo(describe(entry), index)) {

@@ -95,6 +95,7 @@ export class SearchIndex implements IndexReader {
 
   /** Creates a `FieldStore` for each field of the definition that does not have one yet. */
   addFields(): void {
+    this.#entry.resized();
     const { fields, languageField, scoreField } = this.definition;
     const { documents, pool } = this;
     for (const field of fields.slice(this.stores.length)) {
@@ -115,6 +116,7 @@ export class SearchIndex implements IndexReader {
 
   /** Adds, replaces or removes the document of a key. */
   update(key: string, settings: SearchSettings): void {
+    this.#entry.resized();
     const ref = this.#find(key);
     const document = this.#document;
     this.failures.forget(key);

@@ -49,7 +49,7 @@ export class OwnState implements AuxiliaryState {
   save(): Uint8Array[] {
     const catalog = this.#catalog;
     const records: Uint8Array[] = [];
-    for (const database of new Set(catalog.entries.map((entry) => entry.database))) {
+    for (const database of new Set([...catalog.entries].map((entry) => entry.database))) {
       if (database === 0) continue;
       const items = writeIndexes(catalog.in(database)).map(itemText);
       records.push(recordOf(['indexes', database, versions.indexAll, items]));
@@ -91,7 +91,7 @@ export class OwnState implements AuxiliaryState {
   }
 
   #vectorFields(): VectorState[] {
-    return this.#catalog.entries.flatMap(({ content, database, definition, saved }) =>
+    return [...this.#catalog.entries].flatMap(({ content, database, definition, saved }) =>
       definition.fields
         .filter((field) => field.type === 'VECTOR')
         .map(({ epsilon, number }) => ({
@@ -156,6 +156,7 @@ export class OwnState implements AuxiliaryState {
       const piece = new Uint8Array(new SharedArrayBuffer(record.length - end - 1));
       piece.set(record.subarray(end + 1));
       entry.saved.set(field.number, [...(entry.saved.get(field.number) ?? []), piece]);
+      entry.resized();
     } else if (kind === 'epsilon' && typeof epsilon === 'string' && Number(epsilon) >= 0) {
       const fields = entry.definition.fields.map((one) =>
         one === field ? { ...field, epsilon: Number(epsilon) } : one,
