@@ -89,6 +89,10 @@ export class Tracking {
   #readsInEvent = 0;
   #lastChange: Change = { author: undefined, databases: [0] };
   readonly #prefixes = new Map<string, Prefix>();
+  /** The number of prefixes of each length. A changed key is looked up once for each length. */
+  readonly #prefixLengths = new Map<number, number>();
+  /** The prefixes that have changed keys. */
+  readonly #changedPrefixes: Prefix[] = [];
   /** For each redirect target's ID, the sessions whose invalidations it receives. */
   readonly #redirects = new Map<number, Set<Session>>();
   #keysMax = 0;
@@ -159,8 +163,17 @@ export class Tracking {
       this.#engine.heapUse.keep(session, 1, prefix.length);
       const known = this.#prefixes.get(prefix);
       if (known !== undefined) known.sessions.add(session);
-      else this.#prefixes.set(prefix, { sessions: new Set([session]), keys: new Map() });
+      else {
+        this.#prefixes.set(prefix, { sessions: new Set([session]), keys: new Map() });
+        this.#countPrefix(prefix, 1);
+      }
     }
+  }
+
+  #countPrefix({ length }: string, change: 1 | -1): void {
+    const count = (this.#prefixLengths.get(length) ?? 0) + change;
+    if (count > 0) this.#prefixLengths.set(length, count);
+    else this.#prefixLengths.delete(length);
   }
 
   end(session: Session): void {
@@ -170,7 +183,9 @@ export class Tracking {
       this.#engine.heapUse.drop(session, 1, name.length);
       const prefix = this.#prefixes.get(name);
       prefix?.sessions.delete(session);
-      if (prefix?.sessions.size === 0) this.#prefixes.delete(name);
+      if (prefix?.sessions.size !== 0) continue;
+      this.#prefixes.delete(name);
+      this.#countPrefix(name, -1);
     }
     this.#endRedirect(session);
     session.tracking = undefined;
@@ -238,8 +253,11 @@ export class Tracking {
     if (this.#lastChange.author !== author || this.#lastChange.databases[0] !== database) {
       this.#lastChange = { author, databases: [database] };
     }
-    for (const [name, { keys }] of this.#prefixes) {
-      if (!key.startsWith(name)) continue;
+    for (const length of this.#prefixLengths.keys()) {
+      const prefix = length > key.length ? undefined : this.#prefixes.get(key.slice(0, length));
+      if (prefix === undefined) continue;
+      const { keys } = prefix;
+      if (keys.size === 0) this.#changedPrefixes.push(prefix);
       const others = keys.get(key)?.databases.filter((other) => other !== database);
       keys.set(
         key,
@@ -309,8 +327,8 @@ export class Tracking {
   eventEnds(): void {
     if (this.#engine.gates.busy !== undefined) return;
     this.#boundKeys();
-    for (const { keys, sessions } of this.#prefixes.values()) {
-      if (keys.size === 0) continue;
+    if (this.#changedPrefixes.length === 0) return;
+    for (const { keys, sessions } of this.#changedPrefixes.splice(0)) {
       const readableByUser = new Map<User | undefined, string[]>();
       for (const session of sessions) {
         const readable = readableByUser.get(session.user) ?? readableKeys(keys, session.user);

@@ -191,3 +191,32 @@ test('each reader of a key is recorded and notified once', () => {
   for (const each of readers) assert.deepEqual(each.received(), [invalid('b'), invalid('a')]);
   assert.equal(test.engine.tracking.usedBytes, 0);
 });
+
+test('a change is broadcast for each prefix of the key, and only while it has clients', () => {
+  const { reader, test } = made('BCAST', 'PREFIX', 'ab', 'PREFIX', 'cd', 'PREFIX', 'long prefix');
+  const [same, longer, all] = [['ax'], ['abc'], []].map((prefixes) => {
+    const client = test.session(3);
+    client.run('CLIENT', 'TRACKING', 'ON', 'BCAST', ...prefixes.flatMap((one) => ['PREFIX', one]));
+    return client;
+  });
+  same.run('CLIENT', 'TRACKING', 'OFF');
+  test.run('MSET', 'a', 1, 'ab', 1, 'abc', 1, 'ax', 1);
+  test.engine.tracking.eventEnds();
+  assert.deepEqual(
+    [reader, same, longer, all].map((client) => client.received()),
+    [[invalid('ab', 'abc')], [], [invalid('abc')], [invalid('a', 'ab', 'abc', 'ax')]],
+  );
+});
+
+test('a write does not visit the prefixes that its key lacks', (t) => {
+  const prefixes = Array.from({ length: 500 }, (_, i) => ['PREFIX', `p${i}:`]);
+  const { reader, test } = made('BCAST', ...prefixes.flat());
+  const mocks = [
+    t.mock.method(String.prototype, 'startsWith'),
+    t.mock.method(String.prototype, 'slice'),
+  ];
+  test.run('SET', 'p7:a', 1);
+  test.engine.tracking.eventEnds();
+  for (const { mock } of mocks) assert.ok(mock.callCount() < 20);
+  assert.deepEqual(reader.received(), [invalid('p7:a')]);
+});
