@@ -25,6 +25,7 @@
  */
 import { assert } from '../../common/base/assert.ts';
 import { latin1, latin1Bytes, textBytesMax } from '../../common/base/bytes.ts';
+import { ChurnMap } from '../../storage/keyspace/churn-map.ts';
 import type { Database } from '../../storage/keyspace/database.ts';
 import type { HeapUse } from '../../storage/keyspace/heap-use.ts';
 import type { Keyspace } from '../../storage/keyspace/keyspace.ts';
@@ -98,6 +99,8 @@ interface Queue {
   readonly sessions: Set<Session>;
   /** How many of them have `needsKey`. */
   needing: number;
+  /** The type that all of them wait for, or undefined if they may differ. */
+  type: ValueType | undefined;
 }
 
 interface ReadyKey {
@@ -107,6 +110,8 @@ interface ReadyKey {
 }
 
 export class Blocking {
+  /** Number of blocked sessions. */
+  count = 0;
   /** Number of blocked sessions with `awaitsGrowth`. */
   awaitingGrowth = 0;
   /** Number of blocked sessions that have a timeout. */
@@ -119,9 +124,9 @@ export class Blocking {
   readonly #heap: HeapUse;
   readonly #runAgain: (session: Session, queued: QueuedCommand) => void;
   /** Per database, the queue of each key. */
-  readonly #waiting: Map<string, Queue>[] = [];
-  /** The blocked sessions, each with its next timeout or retry. */
-  readonly #sessions = new Map<Session, Deadline<Session> | undefined>();
+  readonly #waiting: ChurnMap<string, Queue>[] = [];
+  /** The next timeout or retry of each blocked session that has one. */
+  readonly #scheduled = new ChurnMap<Session, Deadline<Session>>();
   readonly #deadlines = new Deadlines<Session>();
   #ready = new Map<string, ReadyKey>();
   #isServing = false;
@@ -136,11 +141,7 @@ export class Blocking {
     this.#keyspace = keyspace;
     this.#heap = heap;
     this.#runAgain = runAgain;
-    for (const _ of keyspace.databases) this.#waiting.push(new Map());
-  }
-
-  get count(): number {
-    return this.#sessions.size;
+    for (const _ of keyspace.databases) this.#waiting.push(new ChurnMap());
   }
 
   /** True while a command runs again because one of its keys is ready. */
@@ -169,11 +170,12 @@ export class Blocking {
       keys.push(name);
       this.#heap.keep(session, 1, name.length);
       if (queue === undefined) {
-        queue = { sessions: new Set(), needing: 0 };
+        queue = { sessions: new Set(), needing: 0, type: options.type };
         waiting.set(name, queue);
         this.keyCount++;
       }
       queue.sessions.add(session);
+      if (queue.type !== options.type) queue.type = undefined;
       if (options.needsKey === true && queue.needing++ === 0) this.neededKeyCount++;
     }
     const { nowMs } = this.#keyspace;
@@ -224,7 +226,7 @@ export class Blocking {
   /** Signals that a key was created or gained elements. */
   keyReady(database: number, key: Uint8Array, start: number, end: number): void {
     // Clients such as those in WAIT are blocked without keys.
-    if (this.#sessions.size === 0 || this.#waiting[database].size === 0) return;
+    if (this.count === 0 || this.#waiting[database].size === 0) return;
     if (end - start > textBytesMax) return;
     const name = latin1(key, start, end);
     if (!this.#waiting[database].has(name)) return;
@@ -321,9 +323,11 @@ export class Blocking {
     // Sessions that block again are appended to the set that is being iterated.
     let left = queue.sessions.size;
     for (const session of queue.sessions) {
-      if (left-- === 0 || (ref === 0 && queue.needing === 0)) return;
+      const type = ref === 0 ? undefined : typeOf(this.#keyspace.arena, ref);
+      const servesNone = type === undefined || type !== (queue.type ?? type);
+      if (left-- === 0 || (servesNone && queue.needing === 0)) return;
       const state = session.blocked as BlockedState;
-      const isThere = ref !== 0 && typeOf(this.#keyspace.arena, ref) === state.type;
+      const isThere = type === state.type;
       if (!isThere && !state.needsKey) continue;
       // Running the command also renews the tracking of its keys.
       if (isThere && session.tracking === undefined && state.waiter?.keepsWaiting(state, ref)) {
@@ -358,9 +362,10 @@ export class Blocking {
 
   /** Replaces the time at which the session is next due. 0 means never. */
   #schedule(session: Session, atMs: number): void {
-    const former = this.#sessions.get(session);
+    const former = this.#scheduled.get(session);
     if (former !== undefined) this.#deadlines.remove(former);
-    this.#sessions.set(session, atMs === 0 ? undefined : this.#deadlines.add(session, atMs));
+    if (atMs === 0) this.#scheduled.delete(session);
+    else this.#scheduled.set(session, this.#deadlines.add(session, atMs));
   }
 
   #again(session: Session, state: BlockedState): void {
@@ -371,6 +376,7 @@ export class Blocking {
 
   #block(session: Session, state: BlockedState): void {
     session.blocked = state;
+    this.count++;
     this.#schedule(session, dueMs(state));
     if (state.deadlineMs > 0) this.timedCount++;
     if (state.awaitsGrowth === true) this.awaitingGrowth++;
@@ -394,7 +400,7 @@ export class Blocking {
     if (state.deadlineMs > 0) this.timedCount--;
     this.#schedule(session, 0);
     if (state.awaitsGrowth === true) this.awaitingGrowth--;
-    this.#sessions.delete(session);
+    this.count--;
     session.blocked = undefined;
     session.carrier.setSuspended(false);
     return state;

@@ -3,13 +3,14 @@
  * names, stored in maps as Latin-1 strings.
  *
  * (1) Subscribers receive a message in subscription order. Channel subscribers come before pattern
- *     subscribers, and patterns are ordered by their first subscription.
+ *     subscribers.
  * (2) A session has `subscriptions` if and only if it is subscribed to something.
  * (3) A message to the session whose command is running is delivered after that command's reply.
  */
 
 import { latin1, latin1Bytes, textBytesMax } from '../../common/base/bytes.ts';
 import { globMatch } from '../../common/base/glob.ts';
+import { ChurnMap } from '../../storage/keyspace/churn-map.ts';
 import type { HeapUse } from '../../storage/keyspace/heap-use.ts';
 import type { Args } from './args.ts';
 import type { Session } from './session.ts';
@@ -39,10 +40,10 @@ const words = {
   shardChannels: { subscribed: 'ssubscribe', unsubscribed: 'sunsubscribe', message: 'smessage' },
 } as const;
 
-type Topics = Readonly<Record<SubscriptionKind, Map<string, Topic>>>;
+type Topics = Readonly<Record<SubscriptionKind, ChurnMap<string, Topic>>>;
 
 function newTopics(): Topics {
-  return { channels: new Map(), patterns: new Map(), shardChannels: new Map() };
+  return { channels: new ChurnMap(), patterns: new ChurnMap(), shardChannels: new ChurnMap() };
 }
 
 export class PubSub {
@@ -169,7 +170,10 @@ export class PubSub {
       receivers++;
       this.#deliver(session, 'channels', undefined, channel, start, end, message, from, to);
     }
-    for (const { pattern, sessions } of this.#topics.patterns.values()) {
+    if (this.#topics.patterns.size === 0) return receivers;
+    for (const patternTopic of this.#topics.patterns.values()) {
+      if (patternTopic === undefined) continue;
+      const { pattern, sessions } = patternTopic;
       if (!globMatch(pattern, 0, pattern.length, channel, start, end, false)) continue;
       for (const session of sessions) {
         if (!accepts(session, 'patterns')) continue;
@@ -220,9 +224,9 @@ export class PubSub {
    * can publish to such a name but cannot subscribe to it.
    */
   #topic(kind: SubscriptionKind, name: Uint8Array, start: number, end: number): Topic | undefined {
-    return end - start > textBytesMax
-      ? undefined
-      : this.#topics[kind].get(latin1(name, start, end));
+    const topics = this.#topics[kind];
+    if (topics.size === 0 || end - start > textBytesMax) return undefined;
+    return topics.get(latin1(name, start, end));
   }
 
   #forget(session: Session, kind: SubscriptionKind, name: string): void {

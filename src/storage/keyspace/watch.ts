@@ -8,6 +8,7 @@
  *     after the operation.
  */
 import { latin1, latin1Bytes, textBytesMax } from '../../common/base/bytes.ts';
+import { ChurnMap } from './churn-map.ts';
 import type { Database } from './database.ts';
 import type { HeapUse, HeapUser } from './heap-use.ts';
 import type { Keyspace } from './keyspace.ts';
@@ -30,15 +31,15 @@ export class WatchedKeys {
   readonly #keyspace: Keyspace;
   readonly #heap: HeapUse;
   /** Watches by database, key and watcher. */
-  readonly #watches: Map<string, Map<Watcher, Watch>>[] = [];
-  readonly #byWatcher = new Map<Watcher, Watch[]>();
+  readonly #watches: ChurnMap<string, ChurnMap<Watcher, Watch>>[] = [];
+  readonly #byWatcher = new ChurnMap<Watcher, Watch[]>();
   /** The total number of watches. While it is 0, changes are not examined. */
   #count = 0;
 
   constructor(keyspace: Keyspace, heap: HeapUse) {
     this.#keyspace = keyspace;
     this.#heap = heap;
-    for (const _ of keyspace.databases) this.#watches.push(new Map());
+    for (const _ of keyspace.databases) this.#watches.push(new ChurnMap());
   }
 
   /** The number of clients that watch at least one key. */
@@ -63,7 +64,7 @@ export class WatchedKeys {
     const own = this.#byWatcher.get(watcher) ?? [];
     own.push(watch);
     this.#byWatcher.set(watcher, own);
-    if (others === undefined) watches.set(name, new Map<Watcher, Watch>().set(watcher, watch));
+    if (others === undefined) watches.set(name, new ChurnMap<Watcher, Watch>().set(watcher, watch));
     else others.set(watcher, watch);
     watcher.watchedKeys = own.length;
     this.#heap.keep(watcher, 1, name.length);
@@ -104,6 +105,7 @@ export class WatchedKeys {
     if (watches === undefined) return;
     const isGone = this.#keyspace.databases[database].find(key, start, end) === 0;
     for (const watch of [...watches.values()]) {
+      if (watch === undefined) continue;
       if (watch.wasExpired) {
         if (isGone) watch.wasExpired = false;
         continue;
@@ -141,7 +143,7 @@ export class WatchedKeys {
       const before = this.#find(db, name);
       const after = replacedBy === undefined ? 0 : this.#find(replacedBy, name);
       if (before === 0 && after === 0) continue;
-      for (const watch of watches.values()) this.#replaced(watch, before, after);
+      for (const [, watch] of watches) this.#replaced(watch, before, after);
     }
   }
 

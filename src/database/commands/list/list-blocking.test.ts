@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type TestEngine, testEngine } from '../../engine/testing.ts';
 import { genericCommands } from '../generic/generic.ts';
+import { sortedSetCommands } from '../sorted-set/sorted-set.ts';
 import { transactionCommands } from '../transactions/transactions.ts';
 import { listCommands } from './list.ts';
 
@@ -123,4 +124,19 @@ test('timeouts are non-negative seconds within a limit', () => {
   assert.deepEqual(run('BLMPOP', 'x', 1, 'k', 'LEFT'), notFloat);
   assert.deepEqual(run('BLMOVE', 'k', 'l', 'UP', 'LEFT', 'x'), { error: 'ERR syntax error' });
   assert.deepEqual(run('BRPOPLPUSH', 'k', 'l', 'x'), notFloat);
+});
+
+test('waiters for another type are not visited, and do not hide a waiter for a list', () => {
+  const made = testEngine([listCommands, sortedSetCommands]);
+  const [other, own] = [made.session(), made.session()];
+  other.send('BZPOPMIN', 'k', 0);
+  const { blocked } = other.session;
+  let visits = 0;
+  Object.defineProperty(other.session, 'blocked', { get: () => ++visits && blocked });
+  made.run('RPUSH', 'k', 'a');
+  made.run('LPOP', 'k');
+  assert.equal(visits, 0);
+  own.send('BLPOP', 'k', 0);
+  made.run('RPUSH', 'k', 'b');
+  assert.deepEqual(own.received(), [['k', 'b']]);
 });
