@@ -239,6 +239,7 @@ export class Engine implements KeyspaceListener {
   sessionClosed(session: Session): void {
     detach(this, session);
     this.heapUse.forget(session);
+    this.waits.throttled.delete(session);
     this.sessions.delete(session.id);
   }
 

@@ -67,6 +67,7 @@ export class ClientConnection
   #inPlaceBytes = 0;
   #inflow: Inflow | undefined;
   #departure: Departure | undefined;
+  #remoteAddress: string | undefined;
   #isRunning = false;
   #isSuspended = false;
   #isFlushing = false;
@@ -202,7 +203,8 @@ export class ClientConnection
   }
 
   get remoteAddress(): string {
-    return addressText(this.link.remote);
+    this.#remoteAddress ??= addressText(this.link.remote);
+    return this.#remoteAddress;
   }
 
   get localAddress(): string {

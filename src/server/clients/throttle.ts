@@ -15,7 +15,6 @@ import type { ClientConnection } from './connection.ts';
 const outputBytesMax = 512 * 1024 * 1024;
 
 export class Throttle {
-  isOn = false;
   /** How much input has queued up because of throttling. Reset once all of it has run. */
   deferredBytes = 0;
   readonly #server: Runtime;
@@ -23,6 +22,7 @@ export class Throttle {
   readonly #query: QueryBuffer;
   /** Set by `lift`, until the connection has resumed. */
   #isLifted = false;
+  #isOn = false;
   #isReading = true;
   /** The length of the waiting input that is known to have no write. */
   #readOnlyBytes = 0;
@@ -31,6 +31,19 @@ export class Throttle {
     this.#server = server;
     this.#connection = connection;
     this.#query = query;
+  }
+
+  get isOn(): boolean {
+    return this.#isOn;
+  }
+
+  set isOn(isOn: boolean) {
+    if (isOn === this.#isOn) return;
+    this.#isOn = isOn;
+    const { throttled } = this.#server.engine.waits;
+    const { session } = this.#connection;
+    if (isOn && !session.isClosed) throttled.add(session);
+    else throttled.delete(session);
   }
 
   /**

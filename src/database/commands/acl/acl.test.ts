@@ -206,3 +206,19 @@ test('reloading users closes only the affected sessions', () => {
   assert.deepEqual(new Set(closed), new Set([fan.session.id, eve.session.id]));
   assert.deepEqual(bob.run('GET', 'b'), noKey);
 });
+
+test('SETUSER visits the sessions only if their checks are switched on or off', (t) => {
+  const made = testEngine(families);
+  const { engine, run } = made;
+  const { mock } = t.mock.method(engine.sessions, 'values');
+  run('ACL', 'SETUSER', 'bob', 'on', 'nopass', 'allkeys', 'allchannels', '+@all');
+  const bob = made.session();
+  bob.run('AUTH', 'bob', 'any');
+  run('ACL', 'SETUSER', 'bob', 'on');
+  assert.equal(mock.callCount(), 0);
+  run('ACL', 'SETUSER', 'bob', '-get');
+  assert.deepEqual(bob.run('GET', 'k'), noCommand('get'));
+  run('ACL', 'SETUSER', 'bob', '-set');
+  assert.deepEqual(bob.run('SET', 'k', 'v'), noCommand('set'));
+  assert.equal(mock.callCount(), 1);
+});

@@ -454,3 +454,10 @@ describe('MONITOR', () => {
     });
   });
 });
+
+test('CLIENT PAUSE does not visit idle clients', (t) => {
+  const { engine, run } = made();
+  const { mock } = t.mock.method(engine.sessions, 'values');
+  assert.equal(run('CLIENT', 'PAUSE', 1000, 'WRITE'), 'OK');
+  assert.equal(mock.callCount(), 0);
+});

@@ -162,9 +162,14 @@ export class Acl implements UserDefaults {
    * reply.
    */
   put(sessions: Sessions, like: User, self: Session): void {
+    const former = this.users.get(like.name);
+    const wasFree = former?.isFree;
     this.users.put(like);
-    this.refresh(sessions, `user ${like.name}`);
-    this.#closeSubscribers(sessions, self, [like]);
+    const subject = `user ${like.name}`;
+    // No session is logged in as a new user, and a session's gate depends only on `isFree`.
+    if (former === undefined || wasFree === like.isFree) this.changed?.(subject);
+    else this.refresh(sessions, subject);
+    if (former !== undefined) this.#closeSubscribers(sessions, self, [like]);
   }
 
   /** Like `put`, for the users of a role that has changed. */

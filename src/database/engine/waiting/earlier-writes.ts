@@ -13,7 +13,7 @@ import type { Session } from '../session.ts';
 import { hasPassed, pendingRequests, startOfInput } from './pending-requests.ts';
 import { waitsForWork } from './reasons.ts';
 
-type EarlierWritesEngine = Pick<Engine, 'gates' | 'monotonicUs' | 'sessions' | 'waits'>;
+type EarlierWritesEngine = Pick<Engine, 'gates' | 'monotonicUs' | 'waits'>;
 
 const firstBytes = 16 * 1024;
 const firstMsMax = 10_000;
@@ -54,7 +54,7 @@ export class EarlierWrites {
     this.#engine = engine;
     this.#ticket = sender ? engine.waits.arrivals.ticketOf(sender) : Number.POSITIVE_INFINITY;
     this.#msMax = Math.min(msMax, firstMsMax);
-    for (const session of engine.sessions.values()) {
+    for (const session of engine.waits.delayedSessions()) {
       const { blocked, bytesRead: endBytes, carrier } = session;
       if (session === sender || !(waitsForWork(blocked) || carrier.isThrottled === true)) continue;
       const firstEndBytes = startOfInput(session) + firstBytes;

@@ -54,6 +54,8 @@ export class Waits {
   hasDue = false;
   /** True during `runBeforeLeading`, when no read may be deferred. */
   isAboutToLead = false;
+  /** The clients whose requests wait until they have read their replies. */
+  readonly throttled = new Set<Session>();
   readonly #engine: Engine;
   readonly #queues = new Map<WaitReason, Queue>();
   readonly #due = new Set<Wait>();
@@ -66,6 +68,14 @@ export class Waits {
   constructor(engine: Engine) {
     this.#engine = engine;
     this.claims = new Claims(engine);
+  }
+
+  /** Returns the clients that wait or are throttled, in the order in which they connected. */
+  delayedSessions(): Session[] {
+    const all = new Set(this.throttled);
+    for (const { waits } of this.#queues.values())
+      for (const { session } of waits) all.add(session);
+    return [...all].sort((one, other) => one.id - other.id);
   }
 
   /** Returns the number of waiting clients, or of those that INFO shows in this way. */
