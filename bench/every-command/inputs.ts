@@ -45,7 +45,7 @@ const ordinary: Family = {
 const fivefold: Family = {
   fixtures: {
     bits: 'SET :bits <abcdefghijklmnopqrstuvwxy>',
-    zeros: 'SETRANGE :zeros 0 <.........................>',
+    zeros: 'SETBIT :zeros $N00 1',
     weights: 'MSET ( w% % )',
     list: 'RPUSH :list ( % )',
     set: 'SADD :set ( k# )',
@@ -55,8 +55,8 @@ const fivefold: Family = {
   },
   inputs: `
     BITCOUNT :bits ; BITPOS :zeros 1 ; BITOP AND out :bits +bits
-    SORT :list ; SORT :set ALPHA ; SORT :list LIMIT 0 10 DESC
-    SORT :list BY w* +weights ; SORT :list BY w* LIMIT 0 10 GET w* +weights
+    SORT :list ; SORT :list ALPHA ; SORT :list LIMIT 0 10 DESC
+    :weights ; SORT :list BY w* ; SORT :list BY w* LIMIT 0 10 GET w*
     ZRANGE :zset 0 -1 WITHSCORES
     SUNIONSTORE out :set :others
     ZUNIONSTORE out 2 :zset :rivals`,

@@ -58,7 +58,7 @@ function ruleRefusal({ server: { engine } }: Shard, linked: LinkedSlots): string
 function indexRefusal({ server: { engine } }: Shard): string | undefined {
   if (!engine.keyspace.auxiliary.has(auxiliaryKind('ft_index0')!)) return undefined;
   const { entries } = searchDefinitions().catalogOf(engine.keyspace);
-  const found = entries.find(({ subset }) => subset !== undefined);
+  const found = [...entries].find(({ subset }) => subset !== undefined);
   return found && `the index ${printable(found.definition.name)} has SKIPINITIALSCAN`;
 }
 

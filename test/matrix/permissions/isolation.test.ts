@@ -182,7 +182,7 @@ function runnerOf(deployment: Deployment) {
     console: (words: Words) => web('/api/commands', { commands: [words] }),
     rest: (words: Words) => rest('/', words),
   };
-  const entries = () => catalogOf(primary.server.engine.keyspace).entries;
+  const entries = () => [...catalogOf(primary.server.engine.keyspace).entries];
   const state = () => ({
     keys: contentsOf(primary),
     indexes: new Map(

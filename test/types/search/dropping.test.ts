@@ -144,7 +144,7 @@ test('a restricted user deletes all documents or none', () => {
 
 test('a deletion updates the index when its command ends, not in a later batch', () => {
   const { ask, engine } = start();
-  const { documents } = indexerOf(engine).catalog.entries[0].content!;
+  const { documents } = [...indexerOf(engine).catalog.entries][0].content!;
   ask('UNLINK doc:1 doc:2');
   assert.equal(documents.count, count - 2);
 });

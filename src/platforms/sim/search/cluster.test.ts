@@ -296,7 +296,7 @@ test('a change leaves the content of other indexes alone, also after they were l
   cluster.advance(3000);
   const contents = () =>
     members.flatMap(({ server }) =>
-      catalogOf(server!.engine.keyspace).entries.map((e) => e.content),
+      [...catalogOf(server!.engine.keyspace).entries].map((e) => e.content),
     );
   const before = contents();
   cluster.ok(members[2], 'FT.ALIASADD current idx');

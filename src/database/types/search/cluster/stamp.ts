@@ -30,7 +30,7 @@ export function stampOf(keyspace: Keyspace): Stamp {
     const content = version === 0 ? creationCommands(definition).join() : definition.name;
     digest = (digest + hashOf(`${database} ${content}`)) >>> 0;
   }
-  return [version, entries.length + names.length, digest];
+  return [version, entries.size + names.length, digest];
 }
 
 /** Positive if the definitions with stamp `a` should replace those with stamp `b`. */

@@ -32,7 +32,7 @@ slowTest(
     for (let i = 0; i < 1000; i++) if (i % 10 > 0) ask(`DEL k${i}`);
     assert.ok(results('compacted').every((reply) => Array.isArray(reply) && reply.length > 5));
     assert.ok(keyspace.auxiliary.spareBytes > 20 * MB);
-    const index = catalogOf(keyspace).entries[0].content!;
+    const index = [...catalogOf(keyspace).entries][0].content!;
     for (let step = 0; index.compact(); step++) {
       if (step % 30 > 0) continue;
       put(step);

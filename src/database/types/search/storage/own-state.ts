@@ -70,7 +70,7 @@ export class OwnState implements AuxiliaryState {
   }
 
   #subsets(): (readonly [FieldAddress, { readonly pieces: Uint8Array[] }])[] {
-    return this.#catalog.entries
+    return [...this.#catalog.entries]
       .filter(({ subset }) => subset !== undefined)
       .map((entry) => [
         [entry.database, entry.definition.name, subsetField],
