@@ -9,7 +9,7 @@
  * slower than a direct copy.
  *
  * If the platform provides a native copy function (see `useNativeCopy`), that function is used
- * instead when source and target are in different buffers.
+ * instead, within one buffer only if it allows an overlap.
  */
 
 const wordBytes = 8;
@@ -21,14 +21,16 @@ const stageBytes = 32_768;
 const stage = new Uint8Array(stageBytes + wordBytes);
 let zeros: Uint8Array | undefined;
 
-/** Copies source[start, end) to target[at, …). The arrays have different buffers. */
+/** Copies source[start, end) to target[at, …). */
 type NativeCopy = typeof copyShared;
 
 let nativeCopy: NativeCopy = () => {};
 let nativeBytesMin = Number.POSITIVE_INFINITY;
+let nativeAllowsOverlap = false;
 
 /** Makes this thread use `copy` for ranges of at least `bytesMin` bytes. */
-export function useNativeCopy(copy: NativeCopy, bytesMin: number): void {
+export function useNativeCopy(copy: NativeCopy, bytesMin: number, allowsOverlap = false): void {
+  nativeAllowsOverlap = allowsOverlap;
   nativeCopy = copy;
   nativeBytesMin = bytesMin;
 }
@@ -42,7 +44,7 @@ export function copyShared(
   at: number,
 ): void {
   const length = end - start;
-  if (length >= nativeBytesMin && source.buffer !== target.buffer) {
+  if (length >= nativeBytesMin && (nativeAllowsOverlap || source.buffer !== target.buffer)) {
     nativeCopy(source, start, end, target, at);
   } else if (length < stagedBytesMin || hasSameAlignment(source, start, target, at)) {
     target.set(source.subarray(start, end), at);

@@ -15,7 +15,8 @@ const filledBytesMin = 1024;
 
 export function installNativeCopy(): void {
   if ('bun' in process.versions || 'deno' in process.versions) return;
-  if (Number.parseInt(process.versions.node, 10) >= versionThatCopies) useNativeCopy(byCopy, 1);
+  if (Number.parseInt(process.versions.node, 10) >= versionThatCopies)
+    useNativeCopy(byCopy, 1, true);
   else useNativeCopy(byFill, filledBytesMin);
 }
 

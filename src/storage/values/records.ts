@@ -165,6 +165,13 @@ export class Records {
    * record has no expiry.
    */
   createZeros(bytes: Uint8Array, start: number, end: number, length: number): number {
+    const ref = this.createUnfilled(bytes, start, end, length);
+    this.#arena.fill(this.stringBlock(ref), this.stringAt(ref), length, 0);
+    return ref;
+  }
+
+  /** Like `createZeros`, for a caller that writes every byte of the string. */
+  createUnfilled(bytes: Uint8Array, start: number, end: number, length: number): number {
     const arena = this.#arena;
     const isText = length <= embeddedBytesMax;
     const words = plainWords + (isText ? 0 : rootWords) + longKeyWords(end - start);
@@ -174,13 +181,9 @@ export class Records {
     writeRecordKey(arena, ref, words, flags, bytes, start, end);
     const encoding = isText ? encodings.raw : encodings.block;
     arena.setI32(ref, kindWord, kindOf(types.string, encoding));
-    if (isText) {
-      arena.fill(ref, at, length, 0);
-      return ref;
-    }
+    if (isText) return ref;
     const block = arena.alloc(blockHeadBytes + length);
     arena.setI32(block, 0, length);
-    arena.fill(block, blockHeadBytes, length, 0);
     arena.setI32(ref, rootWord, block);
     return ref;
   }

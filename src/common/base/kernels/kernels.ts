@@ -38,7 +38,10 @@ const bytesMin = 4096;
  */
 const [stateAt, secretAt, windowAt, inputAt] = [32_768, 33_792, 47_104, 65_536];
 const windowBytes = 16_384;
-const blockBytes = 32_768;
+/**
+ * The CRC has a fixed cost for each block, whereas others gain if a block stays in the L1 cache.
+ */
+const blockBytes = { crc: 32_768, others: 16_384 };
 
 let loaded: Kernels | undefined | null = null;
 
@@ -76,8 +79,9 @@ export class Kernels {
   /** Runs a kernel on each block of the range, and returns the sum of its results. */
   run(kernel: RangeKernel, bytes: Uint8Array, start: number, end: number): number {
     let sum = 0;
-    for (let from = start; from < end; from += blockBytes) {
-      const length = Math.min(blockBytes, end - from);
+    const step = kernel === this.exports.crc ? blockBytes.crc : blockBytes.others;
+    for (let from = start; from < end; from += step) {
+      const length = Math.min(step, end - from);
       const at = this.put(bytes, from, from + length);
       sum += kernel(at, at + length) ?? 0;
     }

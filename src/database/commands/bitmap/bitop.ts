@@ -107,7 +107,7 @@ function storeResult(
   const { args, db, keyspace } = ctx;
   const { arena, records } = keyspace;
   // Build the result outside the database, because the target may be one of the sources.
-  const made = records.createZeros(args.bytes, args.start(2), args.end(2), length);
+  const made = records.createUnfilled(args.bytes, args.start(2), args.end(2), length);
   const source = new Element();
   const sources: Sources = {
     length: refs.length,

@@ -63,6 +63,9 @@ const sortBytesPerElement = 12 + sortBytesPerItem;
  */
 const storedFill = -2;
 
+/** The element that is being loaded, or what a pattern has found for one. */
+const found = new Element();
+
 /** SORT key [BY pattern] [LIMIT offset count] [GET pattern ...] [ASC | DESC] [ALPHA] [STORE key] */
 export function sort(ctx: Context): void {
   run(ctx, parse(ctx, true));
@@ -145,8 +148,8 @@ function checkForeignKeys(ctx: Context, option: string, pattern: number): void {
 
 function run(ctx: Context, options: SortOptions): void {
   const { arena, values } = ctx.keyspace;
-  const found = ctx.read(1);
-  const ref = found !== 0 && typeOf(arena, found) === types.set ? liveSet(ctx, found) : found;
+  const stored = ctx.read(1);
+  const ref = stored !== 0 && typeOf(arena, stored) === types.set ? liveSet(ctx, stored) : stored;
   const type = ref === 0 ? types.list : typeOf(arena, ref);
   if (type !== types.list && type !== types.set && type !== types.zset) {
     fail(replyErrors.wrongType);
@@ -223,11 +226,10 @@ function loadRange(ctx: Context, ref: number, { start, end }: Range, isFromEnd: 
   if (start >= end) return elements;
   const first = isFromEnd ? countOf(ctx, ref) - 1 - start : start;
   if (typeOf(arena, ref) === types.list) {
-    const element = new Element();
     values.lists.walk(ref, first, !isFromEnd);
     while (elements.length < end - start && values.lists.next()) {
-      values.lists.read(element);
-      push(elements, element);
+      values.lists.read(found);
+      push(elements, found);
     }
     return elements;
   }
@@ -270,13 +272,15 @@ function orderOf(
   obtain(sortBytesPerElement * elements.length);
   const scores = temporaryArray(Float64Array, elements.length);
   const weights = isAlpha && by !== undefined ? new ByteList(elements.length, obtain) : undefined;
-  const found = new Element();
   let isNumeric = true;
   for (let i = 0; i < elements.length; i++) {
-    read(elements, i, found);
-    const hasWeight = by === undefined || by.look(ctx, found);
-    weights?.push(found.bytes, found.start, hasWeight ? found.end : found.start);
-    if (hasWeight) scores[i] = isAlpha ? 1 : scoreOf(found.bytes, found.start, found.end);
+    if (by === undefined) {
+      scores[i] = isAlpha ? 1 : scoreOf(elements.bytes(i), elements.start(i), elements.end(i));
+    } else {
+      const hasWeight = by.look(ctx, read(elements, i, found));
+      weights?.push(found.bytes, found.start, hasWeight ? found.end : found.start);
+      if (hasWeight) scores[i] = isAlpha ? 1 : scoreOf(found.bytes, found.start, found.end);
+    }
     if (Number.isNaN(scores[i])) isNumeric = false;
   }
   if (!isNumeric) fail("ERR One or more scores can't be converted into double");
@@ -296,7 +300,6 @@ function orderOf(
 
 function replyAll(ctx: Context, { order, strings }: Selection, gets: readonly SortPattern[]): void {
   const { reply } = ctx;
-  const found = new Element();
   reply.array(order.length * Math.max(1, gets.length));
   if (gets.length === 0) {
     order.forEach((i) => {
@@ -340,7 +343,6 @@ function storeAll(ctx: Context, elements: Selection, options: SortOptions): void
 
 function resultsOf(ctx: Context, elements: Selection, gets: readonly SortPattern[]): Selection {
   if (gets.length === 0) return elements;
-  const found = new Element();
   const results = new ByteList(elements.order.length, obtain);
   for (const i of elements.order) {
     for (const get of gets) {
