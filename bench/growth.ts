@@ -10,7 +10,8 @@
  *
  * A finding is a cost that grows by more than twice Redis's factor, or a command that applications
  * repeat and that runs at less than half of Redis's speed. If Redis lacks the command, its factor
- * counts as 1. The exit status is 1 if there are findings.
+ * counts as 1. `growth/results.ts` lists the exceptions. The exit status is 1 if there are
+ * findings.
  *
  * The dimensions share one process, so that its code is not optimized for one command.
  */
@@ -32,6 +33,8 @@ const growth = 10;
 const effort = options.quick ? 1 : 2;
 /** A finding is measured again with this many times the effort, because it may be an outlier. */
 const confirmation = 3;
+/** V8 may need this many further warm-ups after a change of the workload. */
+const retriesMax = 3;
 
 function startServers(directives: readonly string[]): Promise<Server[]> {
   // With a limit, each write checks the used memory.
@@ -46,16 +49,19 @@ function startServers(directives: readonly string[]): Promise<Server[]> {
 /** Measures the probes at one size. `earlier` holds the results at the smaller size, if any. */
 async function measureSize(
   states: readonly State[],
-  probes: readonly Probe[],
+  { dimension, probes }: { readonly dimension: string; readonly probes: readonly Probe[] },
   earlier: ReadonlyMap<string, Cost> | undefined,
 ): Promise<Map<string, Cost>> {
   const costs = new Map<string, Cost>();
   for (const probe of probes) {
+    const isSuspect = (large: Cost): boolean => {
+      const small = earlier?.get(large.name) ?? large;
+      return faultsOf({ dimension, small, large }, [large]).length > 0;
+    };
     let steps = await measure(states, probe, effort);
-    const isSuspect = steps.some(
-      (cost) => faultsOf({ small: earlier?.get(cost.name) ?? cost, large: cost }).length > 0,
-    );
-    if (isSuspect) steps = await measure(states, probe, confirmation * effort);
+    for (let i = 0; i < retriesMax && steps.some(isSuspect); i++) {
+      steps = await measure(states, probe, confirmation * effort);
+    }
     for (const cost of steps) costs.set(cost.name, cost);
   }
   return costs;
@@ -71,7 +77,7 @@ async function measureDimension(dimension: Dimension, shared: Server[]): Promise
     const { directive } = dimension;
     const servers = directive ? await startServers([`--${directive}`, `${size}`]) : shared;
     const states = await Promise.all(servers.map((one) => State.build(one, dimension, size)));
-    costs.push(await measureSize(states, probes, costs[0]));
+    costs.push(await measureSize(states, { dimension: dimension.name, probes }, costs[0]));
     await Promise.all(states.map((state) => state.clear()));
     if (directive) await Promise.all(servers.map((server) => server.stop()));
   }

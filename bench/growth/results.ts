@@ -14,16 +14,31 @@ const factorRatioMax = 2;
 const speedMin = 0.5;
 const nameLengthMax = 70;
 
+/** The steps that may grow, each with the dimensions in which it may. */
+const exceptions: readonly (readonly [step: RegExp, dimension: RegExp])[] = [
+  // Redis keeps a running size in each value, which would slow every write.
+  [/^MEMORY USAGE/, /group|consumer|waiters|pending|producers/],
+  // The peer has no modules, so it has none of these items. These steps report on all of them.
+  [/^INFO everything/, /^indexes/],
+  // The rules of a series are a list, which each sample is passed through.
+  [/RULE source/, /^compaction rules of one/],
+];
+
 const ownFactor = ({ large, small }: Costs): number => large.ownUs / small.ownUs;
 /** NaN if the peer lacks the command. */
 const peerFactor = ({ large, small }: Costs): number => large.peerUs / small.peerUs;
 const speed = ({ ownUs, peerUs }: Cost): number => peerUs / ownUs;
 
-export function faultsOf(costs: Costs): string[] {
-  const { large, small } = costs;
+/** `timed` has the costs whose speed counts. */
+export function faultsOf(result: Result, timed = [result.small, result.large]): string[] {
+  const { dimension, large } = result;
+  const mayGrow = exceptions.some(
+    ([step, where]) => step.test(large.name) && where.test(dimension),
+  );
+  const factorMax = factorRatioMax * Math.max(1, peerFactor(result) || 1);
   const faults: string[] = [];
-  if (ownFactor(costs) > factorRatioMax * Math.max(1, peerFactor(costs) || 1)) faults.push('grows');
-  if (large.isRepeated && Math.min(speed(small), speed(large)) < speedMin) faults.push('slow');
+  if (!mayGrow && ownFactor(result) > factorMax) faults.push('grows');
+  if (large.isRepeated && timed.some((cost) => speed(cost) < speedMin)) faults.push('slow');
   return faults;
 }
 

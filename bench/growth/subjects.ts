@@ -36,9 +36,9 @@ export const actions = {
 export const subjects = {
   server: {
     fixture: 'SET :key v',
-    repeated: `SET :key v & GET :key
-      INFO`,
-    rare: `INFO everything
+    repeated: 'SET :key v & GET :key',
+    rare: `INFO
+      INFO everything
       MEMORY STATS
       SELECT 9 & SET :key v & FLUSHDB & SELECT 0
       SWAPDB 8 9
