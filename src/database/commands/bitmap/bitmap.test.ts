@@ -322,3 +322,12 @@ test('BITRANGEINTARRAY lists the offsets in a range, and LIMIT completes the las
     assert.deepEqual(run('BITRANGEINTARRAY', ...words.split(' ')), reply, words);
   }
 });
+
+test('BITOP writes its result once', (t) => {
+  const { keyspace, run } = started();
+  run('SET', 'long', 'a'.repeat(5000));
+  const { mock } = t.mock.method(keyspace.arena, 'fill');
+  assert.equal(run('BITOP', 'AND', 'result', 'long', 'missing'), 5000);
+  assert.equal(mock.calls.filter((call) => call.arguments[2] >= 5000).length, 0);
+  assert.equal(run('BITCOUNT', 'result'), 0);
+});
