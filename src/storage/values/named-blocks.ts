@@ -27,6 +27,27 @@ export function blockIn(view: View, list: number, index: number): number {
   return view.i32(list, 1 + index);
 }
 
+/**
+ * Returns the size of the list and its blocks, plus `ownedBytes` of each block. If `samples` is
+ * positive, the result is estimated from at most that many blocks.
+ */
+export function listBytes(
+  arena: Arena,
+  list: number,
+  samples: number,
+  ownedBytes: (block: number) => number,
+): number {
+  if (list === 0) return 0;
+  const count = blockCount(arena, list);
+  const looked = samples > 0 ? Math.min(samples, count) : count;
+  let bytes = 0;
+  for (let i = 0; i < looked; i++) {
+    const block = blockIn(arena, list, Math.floor((i * count) / looked));
+    bytes += arena.sizeOf(block) + ownedBytes(block);
+  }
+  return arena.sizeOf(list) + Math.round((bytes * count) / looked);
+}
+
 /** Points `name` at the block's name. */
 export function readName(view: View, block: number, name: Element): void {
   const start = view.base(block) + nameAt;

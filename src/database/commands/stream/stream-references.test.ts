@@ -124,3 +124,12 @@ test('XINFO GROUPS counts consumers without visiting them', (t) => {
   });
   assert.equal(many, few);
 });
+
+test('the size of many groups is estimated from a sample', (t) => {
+  const { keyspace } = withGroups(300, '$');
+  const ref = keyspace.databases[0].find(latin1Bytes('s'), 0, 1);
+  const exact = keyspace.values.bytesUsed(ref, 0);
+  const { mock } = t.mock.method(keyspace.arena, 'sizeOf');
+  assert.ok(Math.abs(keyspace.values.bytesUsed(ref, 10) / exact - 1) < 0.05);
+  assert.ok(mock.callCount() < 100);
+});

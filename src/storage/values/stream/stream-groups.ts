@@ -33,6 +33,7 @@ import {
   createBlock,
   findBlock,
   isNameless,
+  listBytes,
   removeBlock,
 } from '../named-blocks.ts';
 import { greatestId, streamWords } from './stream-cursor.ts';
@@ -480,32 +481,20 @@ export class StreamGroups {
     return copied;
   }
 
-  /** Returns the bytes used by all groups of a stream. */
-  bytesUsed(root: number): number {
+  /** Returns the bytes used by all groups of a stream. See `listBytes` for `samples`. */
+  bytesUsed(root: number, samples: number): number {
     const arena = this.#arena;
     const groups = arena.i32(root, streamWords.groups);
     const index = referrersOf(arena, groups);
-    let bytes = this.#listBytes(groups) + (index === 0 ? 0 : this.#referrers.bytesUsed(index));
-    for (let i = 0; i < blockCount(arena, groups); i++) {
-      const group = blockIn(arena, groups, i);
+    const pendingBytes = (block: number): number =>
+      this.#trees.bytesUsed(arena.i32(block, groupWords.pending));
+    const bytes = listBytes(arena, groups, samples, (group) => {
       const order = arena.i32(group, groupWords.order);
-      bytes += this.#listBytes(arena.i32(group, groupWords.consumers));
-      if (order !== 0) bytes += this.#order.bytesUsed(order);
-    }
-    return bytes;
-  }
-
-  /** Returns the bytes used by a list of groups or consumers, including their pending entries. */
-  #listBytes(list: number): number {
-    if (list === 0) return 0;
-    const arena = this.#arena;
-    let bytes = arena.sizeOf(list);
-    for (let i = 0; i < blockCount(arena, list); i++) {
-      const block = blockIn(arena, list, i);
-      const pending = arena.i32(block, groupWords.pending);
-      bytes += arena.sizeOf(block) + this.#trees.bytesUsed(pending);
-    }
-    return bytes;
+      const consumers = arena.i32(group, groupWords.consumers);
+      const own = pendingBytes(group) + (order === 0 ? 0 : this.#order.bytesUsed(order));
+      return own + listBytes(arena, consumers, samples, pendingBytes);
+    });
+    return bytes + (index === 0 ? 0 : this.#referrers.bytesUsed(index));
   }
 
   /**

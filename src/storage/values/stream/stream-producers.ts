@@ -26,6 +26,7 @@ import {
   addBlock,
   blockCount,
   createBlock,
+  listBytes,
   findBlock,
   readName,
   removeBlock,
@@ -250,20 +251,18 @@ export class StreamProducers {
     this.setCounts(memory, added, recognized);
   }
 
-  bytesUsed(root: number): number {
+  bytesUsed(root: number, samples: number): number {
     const arena = this.#arena;
     const memory = arena.i32(root, streamWords.producers);
     if (memory === 0) return 0;
     const producers = arena.i32(memory, memoryWords.producers);
     const all = arena.i32(memory, memoryWords.messages);
-    let bytes = arena.sizeOf(memory) + this.#trees.bytesUsed(all) + listBytes(arena, producers);
-    for (let i = 0; i < blockCount(arena, producers); i++) {
-      const producer = arena.i32(producers, 1 + i);
+    const bytes = listBytes(arena, producers, samples, (producer) => {
       const messages = arena.i32(producer, producerWords.messages);
-      bytes += listBytes(arena, messages);
-      bytes += this.#trees.bytesUsed(arena.i32(producer, producerWords.order));
-    }
-    return bytes;
+      const order = arena.i32(producer, producerWords.order);
+      return listBytes(arena, messages, samples, () => 0) + this.#trees.bytesUsed(order);
+    });
+    return bytes + arena.sizeOf(memory) + this.#trees.bytesUsed(all);
   }
 
   /** Frees part of a deleted stream's IDMP state. Returns false if there was nothing to free. */
@@ -312,11 +311,4 @@ function arenaWord(arena: Arena, memory: number, word: keyof typeof memoryWords)
 
 function findIn(arena: Arena, list: number, { bytes, end, start }: Name): number {
   return findBlock(arena, list, bytes, start, end);
-}
-
-/** Returns the bytes used by a list of producers or messages, including the listed blocks. */
-function listBytes(arena: Arena, list: number): number {
-  let bytes = list === 0 ? 0 : arena.sizeOf(list);
-  for (let i = 0; i < blockCount(arena, list); i++) bytes += arena.sizeOf(arena.i32(list, 1 + i));
-  return bytes;
 }

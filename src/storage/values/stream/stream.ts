@@ -470,7 +470,8 @@ export class Streams {
 
   /**
    * Returns the bytes that the stream uses, excluding the key's record. The total size of the nodes
-   * is estimated from the first `samples` nodes. If `samples` is 0, all nodes are measured.
+   * is estimated from the first `samples` nodes, and likewise that of groups, consumers and
+   * producers. If `samples` is 0, everything is measured.
    */
   bytesUsed(ref: number, samples: number): number {
     const arena = this.#arena;
@@ -487,7 +488,8 @@ export class Streams {
     }
     const listpacks = looked === 0 ? 0 : Math.round((bytes / looked) * count);
     const own = arena.sizeOf(root) + this.#trees.bytesUsed(nodes);
-    return own + listpacks + this.groups.bytesUsed(root) + this.producers.bytesUsed(root);
+    const lists = this.groups.bytesUsed(root, samples) + this.producers.bytesUsed(root, samples);
+    return own + listpacks + lists;
   }
 
   /** Estimates the work of freeing the stream, as a number of memory blocks. */
