@@ -222,3 +222,13 @@ test('SETUSER visits the sessions only if their checks are switched on or off', 
   assert.deepEqual(bob.run('SET', 'k', 'v'), noCommand('set'));
   assert.equal(mock.callCount(), 1);
 });
+
+test('AUTH stops at the password that matches', (t) => {
+  const { run } = testEngine(families);
+  run('ACL', 'SETUSER', 'bob', 'on', '+@all', ...Array.from({ length: 100 }, (_, i) => `>p${i}`));
+  const { mock } = t.mock.method(String.prototype, 'charCodeAt');
+  assert.equal(run('AUTH', 'bob', 'p0'), 'OK');
+  assert.ok(mock.callCount() < 1000);
+  mock.restore();
+  assert.equal(run('AUTH', 'bob', 'p99'), 'OK');
+});

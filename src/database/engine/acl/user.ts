@@ -166,14 +166,15 @@ export class User {
     return this.acceptedDigest(password) !== undefined;
   }
 
-  /** Verifies a password in constant time. Returns its digest, which is empty if none is needed. */
+  /**
+   * Returns the password's digest if it is accepted, which is empty if none is needed. The time for
+   * a wrong password does not depend on how similar it is to a right one.
+   */
   acceptedDigest(password: Uint8Array): string | undefined {
     if (!this.isEnabled) return undefined;
     if (this.needsNoPassword) return '';
     const given = sha256Hex(password);
-    let accepted: string | undefined;
-    for (const digest of this.passwords) if (isSameDigest(digest, given)) accepted = digest;
-    return accepted;
+    return this.passwords.find((digest) => isSameDigest(digest, given));
   }
 
   // Permission checks.
