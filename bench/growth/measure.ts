@@ -29,7 +29,7 @@ export async function measure(
   effort: number,
 ): Promise<Cost[]> {
   const [own, peer] = states;
-  const able = peer.supports(probe) ? states : [own];
+  const able = peer.supports({ steps: [...probe.steps, ...probe.fixtures] }) ? states : [own];
   await warmUp(own, probe, effort);
   const counts: number[] = [];
   for (const state of able) counts.push(await calibrate(state, probe));
@@ -62,7 +62,8 @@ async function warmUp(state: State, probe: Probe, effort: number): Promise<void>
   state.warmed.add(probe.steps[0]);
   const count = Math.min(state.countMax(probe), 4 * (await calibrate(state, probe)));
   let [calls, us] = [effort * warmUpPerEffort.calls, effort * warmUpPerEffort.us];
-  for (; count > 1 && calls > 0 && us > 0; calls -= count) {
-    for (const stepUs of await state.run(probe, count)) us -= stepUs;
+  for (let runUs = Number.POSITIVE_INFINITY; count > 1 && calls > 0 && us > 0; calls -= count) {
+    runUs = Math.min(runUs, Math.max(...(await state.run(probe, count))));
+    us -= runUs;
   }
 }

@@ -17,6 +17,8 @@ export interface Probe {
   readonly steps: readonly string[];
   /** True if applications call it all the time, so that its speed matters as well as its growth. */
   readonly isRepeated: boolean;
+  /** A server that cannot run these does less work in the probe, and is not compared. */
+  readonly fixtures: readonly string[];
 }
 
 interface Subject {
@@ -170,17 +172,20 @@ export function fixturesOf(dimension: Dimension): (string | undefined)[] {
 /** Returns the probes of the dimension's subjects, and those that replace some of its items. */
 export function probesOf(dimension: Dimension): Probe[] {
   const { add, client, remove } = dimension;
-  const related = subjectsOf(dimension);
-  const rare = related.map((subject) => subject.rare);
-  if (remove !== undefined) rare.push(`${remove} ; ${add}`);
+  const replacing: string[] = [];
+  if (remove !== undefined) replacing.push(`${remove} ; ${add}`);
   if (client !== undefined) {
-    rare.push(`${actions.disconnect} ; ${actions.connect}`);
-    rare.push(`CLIENT KILL ID $ID ; ${actions.connect}`);
+    replacing.push(`${actions.disconnect} ; ${actions.connect}`);
+    replacing.push(`CLIENT KILL ID $ID ; ${actions.connect}`);
   }
-  const parse = (texts: (string | undefined)[], isRepeated: boolean): Probe[] =>
-    texts
-      .flatMap((text) => text?.split(/\n\s*/) ?? [])
-      .map((line) => ({ steps: line.split(' ; '), isRepeated }));
-  const repeated = related.map((subject) => subject.repeated);
-  return [...parse(repeated, true), ...parse(rare, false)];
+  const related = [...subjectsOf(dimension), { rare: replacing.join('\n') }];
+  return (['repeated', 'rare'] as const).flatMap((kind) =>
+    related.flatMap((subject: Subject) =>
+      (subject[kind]?.match(/\S.*/g) ?? []).map((line) => ({
+        steps: line.split(' ; '),
+        isRepeated: kind === 'repeated',
+        fixtures: subject.fixture === undefined ? [] : [subject.fixture],
+      })),
+    ),
+  );
 }
