@@ -16,10 +16,12 @@ const nameLengthMax = 70;
 
 /** The steps that may grow, each with the dimensions in which it may. */
 const exceptions: readonly (readonly [step: RegExp, dimension: RegExp])[] = [
-  // Redis keeps a running size in each value, which would slow every write.
+  // It measures up to 2,048 items. Redis keeps a running size, which would slow every write.
   [/^MEMORY USAGE/, /group|consumer|waiters|pending|producers/],
   // The peer has no modules, so it has none of these items. These steps report on all of them.
   [/^INFO everything/, /^indexes/],
+  // The peer lacks these commands, and every server has to read a name.
+  [/^(?:TS|FT)\./, /^name sizes/],
   // The rules of a series are a list, which each sample is passed through.
   [/RULE source/, /^compaction rules of one/],
 ];

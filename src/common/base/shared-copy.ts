@@ -9,7 +9,7 @@
  * slower than a direct copy.
  *
  * If the platform provides a native copy function (see `useNativeCopy`), that function is used
- * instead, within one buffer only if it allows an overlap.
+ * instead. Within one buffer it is slow, so such a range still passes through the staging buffer.
  */
 
 const wordBytes = 8;
@@ -21,16 +21,14 @@ const stageBytes = 32_768;
 const stage = new Uint8Array(stageBytes + wordBytes);
 let zeros: Uint8Array | undefined;
 
-/** Copies source[start, end) to target[at, …). */
+/** Copies source[start, end) to target[at, …). The arrays have different buffers. */
 type NativeCopy = typeof copyShared;
 
 let nativeCopy: NativeCopy = () => {};
 let nativeBytesMin = Number.POSITIVE_INFINITY;
-let nativeAllowsOverlap = false;
 
 /** Makes this thread use `copy` for ranges of at least `bytesMin` bytes. */
-export function useNativeCopy(copy: NativeCopy, bytesMin: number, allowsOverlap = false): void {
-  nativeAllowsOverlap = allowsOverlap;
+export function useNativeCopy(copy: NativeCopy, bytesMin: number): void {
   nativeCopy = copy;
   nativeBytesMin = bytesMin;
 }
@@ -44,7 +42,7 @@ export function copyShared(
   at: number,
 ): void {
   const length = end - start;
-  if (length >= nativeBytesMin && (nativeAllowsOverlap || source.buffer !== target.buffer)) {
+  if (length >= nativeBytesMin && source.buffer !== target.buffer) {
     nativeCopy(source, start, end, target, at);
   } else if (length < stagedBytesMin || hasSameAlignment(source, start, target, at)) {
     target.set(source.subarray(start, end), at);
@@ -127,6 +125,11 @@ function copyStaged(
   at: number,
 ): void {
   const length = end - start;
+  if (length >= nativeBytesMin) {
+    nativeCopy(source, start, end, stage, 0);
+    nativeCopy(stage, 0, length, target, at);
+    return;
+  }
   const inAt = (source.byteOffset + start) & wordMask;
   const outAt = (target.byteOffset + at) & wordMask;
   stage.set(source.subarray(start, end), inAt);

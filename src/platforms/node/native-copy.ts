@@ -15,8 +15,7 @@ const filledBytesMin = 1024;
 
 export function installNativeCopy(): void {
   if ('bun' in process.versions || 'deno' in process.versions) return;
-  if (Number.parseInt(process.versions.node, 10) >= versionThatCopies)
-    useNativeCopy(byCopy, 1, true);
+  if (Number.parseInt(process.versions.node, 10) >= versionThatCopies) useNativeCopy(byCopy, 1);
   else useNativeCopy(byFill, filledBytesMin);
 }
 

@@ -4,8 +4,7 @@ import { fail } from '../../engine/reply-error.ts';
 
 /** Returns true if the name is valid. Anything after a NUL is neither checked nor shown. */
 export function isClientWord(text: string): boolean {
-  for (const letter of untilNul(text)) if (letter < '!' || letter > '~') return false;
-  return true;
+  return !/[^!-~]/.test(untilNul(text));
 }
 
 /** Validates and returns a connection name. An empty name is allowed and means none. */
