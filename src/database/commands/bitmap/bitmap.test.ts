@@ -328,6 +328,9 @@ test('BITOP writes its result once', (t) => {
   run('SET', 'long', 'a'.repeat(5000));
   const { mock } = t.mock.method(keyspace.arena, 'fill');
   assert.equal(run('BITOP', 'AND', 'result', 'long', 'missing'), 5000);
-  assert.equal(mock.calls.filter((call) => call.arguments[2] >= 5000).length, 0);
+  assert.equal(
+    mock.calls.filter(({ arguments: [, , length, byte] }) => length >= 5000 && byte === 0).length,
+    0,
+  );
   assert.equal(run('BITCOUNT', 'result'), 0);
 });

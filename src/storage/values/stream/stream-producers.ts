@@ -26,8 +26,8 @@ import {
   addBlock,
   blockCount,
   createBlock,
-  listBytes,
   findBlock,
+  listBytes,
   readName,
   removeBlock,
 } from '../named-blocks.ts';
