@@ -16,13 +16,24 @@ export function asciiLower(text: string): string {
   if (at === text.length) return text;
   return isPlain(text)
     ? text.toLowerCase()
-    : text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+    : replaced(text, /[A-Z]+/g, (letters) => letters.toLowerCase());
 }
 
 export function asciiUpper(text: string): string {
   return isPlain(text)
     ? text.toUpperCase()
-    : text.replace(/[a-z]+/g, (letters) => letters.toUpperCase());
+    : replaced(text, /[a-z]+/g, (letters) => letters.toUpperCase());
+}
+
+const pieceLength = 64 * 1024;
+
+/** Works in pieces, because `replace` keeps all matches on the heap until it has finished. */
+function replaced(text: string, pattern: RegExp, convert: (letters: string) => string): string {
+  let result = '';
+  for (let at = 0; at < text.length; at += pieceLength) {
+    result += text.slice(at, at + pieceLength).replace(pattern, convert);
+  }
+  return result;
 }
 
 /** `isspace` of the C locale. */

@@ -39,8 +39,8 @@ export class Args {
   bytes: Uint8Array = new Uint8Array(0);
   bounds: Int32Array = new Int32Array(0);
   count = 0;
-  /** Throws if the heap has no room for all arguments as strings. */
-  requireRoom = (): void => {};
+  /** Throws if the heap has no room for all arguments as strings, and `bytesEach` more. */
+  requireRoom: (bytesEach?: number) => void = () => {};
   /** Indexes of the arguments to redact. */
   #secrets: Set<number> | undefined;
 

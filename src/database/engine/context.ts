@@ -31,7 +31,7 @@ export class Context {
     this.engine = engine;
     this.keyspace = engine.keyspace;
     this.args = args;
-    args.requireRoom = () => requireHeapForText(this);
+    args.requireRoom = (bytesEach) => requireHeapForText(this, bytesEach);
   }
 
   /** Unix milliseconds, frozen while a command runs. */

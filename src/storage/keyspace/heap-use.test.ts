@@ -59,3 +59,22 @@ test('collections that make no room leave most of the time to the application', 
   state.live = 50;
   assert.equal(heap.hasRoom(1), true);
 });
+
+test('scripts that fill the heap one after another do not delay the next collection', () => {
+  const memory = { rssBytes: 0, heapUsedBytes: 0, heapLimitBytes: 1000 };
+  let [liveBytes, nowUs] = [0, 0];
+  const heap = new HeapUse(() => false);
+  const releaseMemory = (): void => {
+    memory.heapUsedBytes = liveBytes;
+    nowUs += 1000;
+  };
+  heap.measureWith({ memory: () => memory, releaseMemory }, () => nowUs);
+  for (let script = 0; script < 3; script++) {
+    memory.heapUsedBytes = 100;
+    assert.ok(heap.hasRoom(100));
+    liveBytes = memory.heapUsedBytes = 750;
+    assert.ok(!heap.hasRoom(100));
+  }
+  liveBytes = 100;
+  assert.ok(heap.hasRoom(100));
+});

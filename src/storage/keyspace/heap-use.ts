@@ -167,7 +167,10 @@ export class HeapUse {
   #bytesBelow(share: number): number {
     // A save cannot be refused, so room is kept for its copy of the definitions.
     const copyBytes = Math.min(this.#definedBytes, this.limitBytes * definitionShareMax) / 2;
-    return this.limitBytes * share - copyBytes - (this.#host?.memory().heapUsedBytes ?? 0);
+    const usedBytes = this.#host?.memory().heapUsedBytes ?? 0;
+    // Whatever filled the heap is gone, such as a script that has failed.
+    if (usedBytes < this.limitBytes / 2) this.#failures = 0;
+    return this.limitBytes * share - copyBytes - usedBytes;
   }
 
   #obtains(bytes: number, share: number): boolean {

@@ -52,8 +52,9 @@ export function requireHeapBytes(heap: HeapUse, bytes: number): void {
 }
 
 /** Call it before reading the arguments as strings. Many of the longest names fill a heap. */
-export function requireHeapForText({ args, engine, session }: Context): void {
-  const bytes = textCopies * (args.end(args.count - 1) - args.start(0) + args.count * stringBytes);
+export function requireHeapForText({ args, engine, session }: Context, bytesEach = 0): void {
+  const textBytes = args.end(args.count - 1) - args.start(0) + args.count * stringBytes;
+  const bytes = textCopies * textBytes + args.count * bytesEach;
   if (bytes > uncheckedTextBytesMax && !session.repeats) requireHeapBytes(engine.heapUse, bytes);
 }
 

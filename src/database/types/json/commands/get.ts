@@ -32,6 +32,7 @@ const output = new TextBuffer(reusedBytes);
 export function get(ctx: Context): void {
   const { args, reply } = ctx;
   const isPlain = args.count === 2 || (args.count === 3 && !isOptionLike(ctx, 2));
+  if (!isPlain) args.requireRoom();
   const options = isPlain ? undefined : getOptions(ctx);
   const root = readRoot(ctx, 1);
   if (root === undefined) {

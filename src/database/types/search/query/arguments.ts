@@ -7,6 +7,9 @@ import { refuse } from '../errors.ts';
 import { listBytesMax, listItemsMax } from './limits.ts';
 import { integerOf } from './numbers.ts';
 
+/** The object and the map entry of one field of RETURN. */
+const returnedFieldBytes = 80;
+
 const keywordBytesMax = 32;
 
 /** The argument in upper case, or '' if it is missing or too long for a keyword. */
@@ -47,6 +50,7 @@ export function listArgument(args: Args, at: number, option: string): string[] {
       `${option} has more than ${listItemsMax} arguments or ${listBytesMax} bytes`,
     );
   }
+  args.requireRoom(option === 'RETURN' ? returnedFieldBytes : 0);
   return Array.from({ length: count }, (_, i) => args.text(at + 1 + i));
 }
 
