@@ -112,7 +112,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     paths: ['test/frameworks'],
     libraries: 'test/frameworks',
   },
-  sweep: { about: 'A sample of commands with a million elements', paths: ['test/sweep'] },
+  sweep: { about: 'The heap sweep, and a sample of the command sweep', paths: ['test/sweep'] },
   emulation: { about: 'The rules of macOS and Windows, on Linux', paths: ['test/emulation'] },
   windows: { about: 'Windows, in Wine', paths: ['test/windows'] },
   // Real processes for a fixed time on the wall clock, so it belongs to `.ci/long`.

@@ -6,6 +6,8 @@ import type { Family } from '../template.ts';
 
 const library = "FUNCTION LOAD #!lua~name=l$U\\nredis.register_function('f$U',function()~end)";
 const keeper = "#!lua~name=l\\nlocal~t={}~redis.register_function('f',function(k,a)~t[a[1]]=a~end)";
+/** All primaries are one server, which would otherwise relay each hello to every link. */
+const quiet = 'SENTINEL DEBUG publish-period 9999999 info-period 9999999';
 const indexed = 'FT.CREATE i SCHEMA t TEXT ; HSET a t a & HSET b t b';
 const denied = 'ACL SETUSER u on nopass +PING +GET +PUBLISH ; AUTH u p';
 const everything =
@@ -118,6 +120,6 @@ export const dimensions: Readonly<Record<string, Family>> = {
     fixtures: {},
     inputs: `
       SENTINEL SET group ( rename-command c#$U d )
-      SENTINEL MONITOR g$U 127.0.0.1 $P 1`,
+      ${quiet} ; SENTINEL MONITOR g$U 127.0.0.1 $P 1`,
   },
 };

@@ -6,8 +6,10 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { shippedProgram } from '../../../scripts/bundle.ts';
-import { heapFamilies, sweepHeap } from './sweep.ts';
+import { dimensions } from './dimensions.ts';
+import { commandFamilies, sweepHeap } from './sweep.ts';
 
+const heapFamilies = { ...dimensions, ...commandFamilies };
 const text = { type: 'string' } as const;
 const { positionals, values } = parseArgs({
   allowPositionals: true,

@@ -2,16 +2,12 @@
 import { families } from '../families.ts';
 import type { ServerOptions } from '../server.ts';
 import { type Family, inputsOf } from '../template.ts';
-import { dimensions } from './dimensions.ts';
 import { Filler, type Finding } from './filler.ts';
 
-/** The dimensions, and the families of the command sweep that need only one server. */
-export const heapFamilies: Readonly<Record<string, Family>> = {
-  ...dimensions,
-  ...Object.fromEntries(
-    Object.entries(families).filter(([name, { mode }]) => !mode && name !== 'replica'),
-  ),
-};
+/** The families of the command sweep that need only one server. */
+export const commandFamilies: Readonly<Record<string, Family>> = Object.fromEntries(
+  Object.entries(families).filter(([name, { mode }]) => !mode && name !== 'replica'),
+);
 
 export interface Selection {
   readonly inputs?: RegExp;

@@ -1,0 +1,4 @@
+import { dimensions } from './dimensions.ts';
+import { testHeap } from './testing.ts';
+
+testHeap(dimensions);
