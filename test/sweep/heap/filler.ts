@@ -218,7 +218,9 @@ export class Filler {
   /** Returns the largest heap of the servers. Fails if one of them has ended. */
   async #measure(kind: 'live' | 'allocated' = 'live'): Promise<number> {
     const ports = this.#servers.map(({ log }) => Number(/Heap probe: (\d+)/.exec(log)?.[1]));
-    const sizes = await Promise.all(ports.map((port) => text(connect(port, '127.0.0.1').end(kind))));
+    const sizes = await Promise.all(
+      ports.map((port) => text(connect(port, '127.0.0.1').end(kind))),
+    );
     assert.ok(!sizes.includes(''), 'the server ended');
     return Math.max(...sizes.map(Number));
   }
