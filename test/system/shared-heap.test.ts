@@ -58,7 +58,7 @@ test('all consumers fill the heap together, and the server keeps serving', async
   assert.match(await connect()('WATCH k & MULTI & INCR k & EXEC'), /:1\r\n$/);
   await ask('FUNCTION FLUSH');
   // After the refusals, the server waits a moment before it collects garbage again.
-  await until(async () => (await ask('FT.DICTADD last ( # )', 50_000)) === ':50000\r\n');
+  await until(async () => (await ask("EVAL return~('x'):rep(4e6):len() 0")) === ':4000000\r\n');
 });
 
 test('a query with very many terms runs or is refused', async (t) => {
