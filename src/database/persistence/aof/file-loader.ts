@@ -61,15 +61,6 @@ const preambleSliceBytes = 256 * 1024;
  */
 const sliceUs = 10_000;
 const sectorBytes = 512;
-/** From this size, a file repays the waking of another thread for each read. */
-const readAheadBytesMin = 8 * pieceBytes;
-
-interface ReadAhead {
-  /** The chunk starts at `pieceBytes`, which leaves room for the rest of the previous one. */
-  readonly bytes: Uint8Array<ArrayBuffer>;
-  count: number | Failure | undefined;
-  isAwaited: boolean;
-}
 
 export class FileLoader {
   readonly prefixes: PrefixCrc[] = [];
@@ -89,8 +80,6 @@ export class FileLoader {
   #start = 0;
   #end = 0;
   #position = 0;
-  /** The read of the next chunk, which runs while the current one is executed. */
-  #ahead: ReadAhead | undefined;
   /** Set while an RDB base or RDB preamble is being read. */
   #preamble: RdbReader | undefined;
   #replay: Replay;
@@ -156,57 +145,18 @@ export class FileLoader {
     return 'unopened';
   }
 
+  /** Reads synchronously: the system reads ahead anyway, and waking a thread costs more. */
   #read(): void {
-    const { clock } = this.#host;
-    const ahead = this.#ahead;
-    if (ahead === undefined) clock.soon(() => this.#readNow());
-    else if (ahead.count === undefined) ahead.isAwaited = true;
-    else clock.soon(() => this.#takeAhead(ahead));
-  }
-
-  #readNow(): void {
     this.#makeRoom();
     const start = this.#end;
-    const count = this.#file?.readAtNow(this.#position, this.#bytes, start, start + pieceBytes);
-    this.#wasRead(count, undefined);
-  }
-
-  #takeAhead({ bytes, count }: ReadAhead): void {
-    const old = this.#bytes;
-    const kept = this.#end - this.#start;
-    if (kept > pieceBytes) {
-      this.#makeRoom();
-      this.#bytes.set(bytes.subarray(pieceBytes, 2 * pieceBytes), this.#end);
-    } else {
-      bytes.set(old.subarray(this.#start, this.#end), pieceBytes - kept);
-      this.#bytes = bytes;
-      this.#start = pieceBytes - kept;
-      this.#end = pieceBytes;
-    }
-    this.#wasRead(count, kept > pieceBytes ? bytes : old);
-  }
-
-  /** `spare` is a buffer that is no longer in use. */
-  #wasRead(count: number | Failure | undefined, spare: ReadAhead['bytes'] | undefined): void {
-    if (count === undefined) return;
-    this.#ahead = undefined;
-    if (count === pieceBytes && this.#fileBytes >= readAheadBytesMin) {
-      this.#readAhead(this.#position + count, spare ?? new Uint8Array(2 * pieceBytes));
-    }
-    this.#host.event(() => {
-      if (count instanceof Failure) this.#unreadable(count);
-      else if (count === 0) this.#ended();
-      else this.#arrived(count);
-    });
-  }
-
-  /** Copying from the page cache takes a fifth of the time of loading large values. */
-  #readAhead(position: number, bytes: ReadAhead['bytes']): void {
-    const ahead: ReadAhead = { bytes, count: undefined, isAwaited: false };
-    this.#ahead = ahead;
-    this.#file?.readAt(position, bytes, pieceBytes, 2 * pieceBytes, (count) => {
-      ahead.count = count;
-      if (ahead.isAwaited) this.#takeAhead(ahead);
+    this.#host.clock.soon(() => {
+      const count = this.#file?.readAtNow(this.#position, this.#bytes, start, start + pieceBytes);
+      if (count === undefined) return;
+      this.#host.event(() => {
+        if (count instanceof Failure) this.#unreadable(count);
+        else if (count === 0) this.#ended();
+        else this.#arrived(count);
+      });
     });
   }
 

@@ -1,4 +1,4 @@
-/** A large AOF is read ahead while its commands run. */
+/** Loads an AOF whose commands cross the borders of the chunks in which it is read. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../../common/base/bytes.ts';
