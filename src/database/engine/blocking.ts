@@ -22,6 +22,8 @@
  * (6) If a command runs again and blocks again, it keeps its original deadline.
  * (7) A command is not run if its `Waiter` knows that it would block again. The session still moves
  *     to the end of its keys' queues, so the order of service is the same as if it had run.
+ * (8) If all sessions of a key are of one kind and one keeps waiting, so do the rest. They are then
+ *     asked only every `askedPeriodMs`, so that serving one of many takes constant time.
  */
 import { assert } from '../../common/base/assert.ts';
 import { latin1, latin1Bytes, textBytesMax } from '../../common/base/bytes.ts';
@@ -40,6 +42,8 @@ import type { WaitReason } from './waiting/reasons.ts';
 
 /** See (7). */
 export interface Waiter {
+  /** Equal for waiters on a single key that always give the same answer. See (8). */
+  readonly kind: string | undefined;
   /** `readyRef` is the record of the ready key, which has the type that the command waits for. */
   keepsWaiting(state: BlockedState, readyRef: number): boolean;
 }
@@ -92,6 +96,8 @@ export interface KeylessBlockOptions {
 }
 
 const noKeys: readonly string[] = [];
+/** The idle time of a waiting consumer can be this much higher than in Redis. */
+const askedPeriodMs = 100;
 
 /** The sessions blocked on one key. */
 interface Queue {
@@ -101,6 +107,10 @@ interface Queue {
   needing: number;
   /** The type that all of them wait for, or undefined if they may differ. */
   type: ValueType | undefined;
+  /** How many of them are of each kind. */
+  kinds: Map<string, number> | undefined;
+  /** When all of them were last asked whether they keep waiting. */
+  askedMs: number;
 }
 
 interface ReadyKey {
@@ -170,12 +180,13 @@ export class Blocking {
       keys.push(name);
       this.#heap.keep(session, 1, name.length);
       if (queue === undefined) {
-        queue = { sessions: new Set(), needing: 0, type: options.type };
+        queue = { sessions: new Set(), needing: 0, type: options.type, kinds: undefined, askedMs: 0 };
         waiting.set(name, queue);
         this.keyCount++;
       }
       queue.sessions.add(session);
       if (queue.type !== options.type) queue.type = undefined;
+      countKind(queue, options.waiter, 1);
       if (options.needsKey === true && queue.needing++ === 0) this.neededKeyCount++;
     }
     const { nowMs } = this.#keyspace;
@@ -251,7 +262,9 @@ export class Blocking {
     const end = start + keyLength(arena, ref);
     if (end - start > textBytesMax) return;
     const queue = this.#waiting[database].get(latin1(arena.bytes(ref), start, end));
-    if ((queue?.needing ?? 0) > 0) this.keyReady(database, arena.bytes(ref), start, end);
+    if (queue === undefined || queue.needing === 0) return;
+    queue.askedMs = 0;
+    this.keyReady(database, arena.bytes(ref), start, end);
   }
 
   /** Call before a database is flushed or swapped out. */
@@ -320,6 +333,7 @@ export class Blocking {
     let ref = this.#find(database, key);
     /** Until a session has blocked again, those that keep waiting are already in their places. */
     let hasBlockedAgain = false;
+    let isAskingAll = false;
     // Sessions that block again are appended to the set that is being iterated.
     let left = queue.sessions.size;
     for (const session of queue.sessions) {
@@ -331,6 +345,8 @@ export class Blocking {
       if (!isThere && !state.needsKey) continue;
       // Running the command also renews the tracking of its keys.
       if (isThere && session.tracking === undefined && state.waiter?.keepsWaiting(state, ref)) {
+        if (!isAskingAll && !hasBlockedAgain && this.#skipsRest(queue, state.waiter)) return;
+        isAskingAll = true;
         if (hasBlockedAgain || state.keys.length > 1) {
           this.#requeue(session, state, hasBlockedAgain ? undefined : name);
         }
@@ -342,6 +358,22 @@ export class Blocking {
       hasBlockedAgain ||= queue.sessions.has(session);
       ref = this.#find(database, key);
     }
+  }
+
+  /** See (8). */
+  #skipsRest(queue: Queue, { kind }: Waiter): boolean {
+    const { nowMs } = this.#keyspace;
+    const isAlike = kind !== undefined && queue.kinds?.get(kind) === queue.sessions.size;
+    if (isAlike && Math.abs(nowMs - queue.askedMs) < askedPeriodMs) return true;
+    queue.askedMs = nowMs;
+    return false;
+  }
+
+  /** Signals that the key's waiters may no longer give the same answer. See (8). */
+  waitersDiffer(database: number, key: Uint8Array, start: number, end: number): void {
+    if (this.count === 0 || end - start > textBytesMax) return;
+    const queue = this.#waiting[database].get(latin1(key, start, end));
+    if (queue !== undefined) queue.askedMs = 0;
   }
 
   /** Returns the key's record, or 0. Does not delete an expired key. */
@@ -391,6 +423,7 @@ export class Blocking {
       this.#heap.drop(session, 1, name.length);
       const queue = waiting.get(name) as Queue;
       if (state.needsKey && --queue.needing === 0) this.neededKeyCount--;
+      countKind(queue, state.waiter, -1);
       if (queue.sessions.size > 1) queue.sessions.delete(session);
       else {
         waiting.delete(name);
@@ -405,6 +438,14 @@ export class Blocking {
     session.carrier.setSuspended(false);
     return state;
   }
+}
+
+function countKind(queue: Queue, waiter: Waiter | undefined, change: 1 | -1): void {
+  if (waiter?.kind === undefined) return;
+  queue.kinds ??= new Map();
+  const count = (queue.kinds.get(waiter.kind) ?? 0) + change;
+  if (count > 0) queue.kinds.set(waiter.kind, count);
+  else queue.kinds.delete(waiter.kind);
 }
 
 /** Returns the earlier of the deadline and the retry time, or 0 if there is neither. */

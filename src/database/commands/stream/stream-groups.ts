@@ -168,7 +168,7 @@ function createconsumer(ctx: Context): void {
 
 /** XGROUP DELCONSUMER key group consumer */
 function delconsumer(ctx: Context): void {
-  const { keyspace, reply } = ctx;
+  const { args, db, engine, keyspace, reply } = ctx;
   const group = groupToChange(ctx);
   const consumer = findConsumer(ctx, group, 4);
   if (consumer === 0) {
@@ -177,6 +177,8 @@ function delconsumer(ctx: Context): void {
   }
   reply.integer(pendingCount(keyspace.arena, consumer));
   keyspace.values.streams.groups.deleteConsumer(group, consumer);
+  // The next entry creates the consumer again if it is waiting.
+  engine.blocking.waitersDiffer(db.index, args.bytes, args.start(2), args.end(2));
   ctx.dirty(1);
   ctx.notify(2, eventClasses.stream, 'xgroup-delconsumer');
 }

@@ -323,7 +323,7 @@ function wait(ctx: Context, isGroup: boolean): void {
     timeoutMs,
     needsKey: isGroup,
     retryAtMs: settings.claimableMs,
-    waiter: new StreamWaiter(ctx.keyspace, settings, after),
+    waiter: new StreamWaiter(ctx, settings, after),
     denied: 'nullArray',
   } as const;
   if (isGroup) ctx.block(options);

@@ -14,6 +14,7 @@ import { idAt } from '../../../storage/values/stream/stream-words.ts';
 import { rootOf, typeOf, types } from '../../../storage/values/value.ts';
 import type { KeptRequest } from '../../engine/args.ts';
 import type { BlockedState, Waiter } from '../../engine/blocking.ts';
+import type { Context } from '../../engine/context.ts';
 
 /** The parts of the command that the check needs. The numbers are those of stream-read.ts. */
 interface Read {
@@ -23,10 +24,14 @@ interface Read {
   readonly claimMs: number;
 }
 
+/** The workers of one group are of one kind, unless its name would take too much heap. */
+const kindBytesMax = 256;
+
 const lastId = new Id();
 const readId = new Id();
 
 export class StreamWaiter implements Waiter {
+  readonly kind: string | undefined;
   readonly #keyspace: Keyspace;
   readonly #keysAt: number;
   readonly #keys: number;
@@ -38,7 +43,11 @@ export class StreamWaiter implements Waiter {
   #groupPlace = 0;
   #consumerPlace = 0;
 
-  constructor(keyspace: Keyspace, { claimMs, groupAt, keys, keysAt }: Read, ids: readonly Id[]) {
+  constructor({ args, keyspace, session }: Context, read: Read, ids: readonly Id[]) {
+    const { claimMs, groupAt, keys, keysAt } = read;
+    const isPlain = groupAt !== 0 && keys === 1 && claimMs < 0 && session.tracking === undefined;
+    const hasKind = isPlain && args.length(groupAt) <= kindBytesMax && args.length(groupAt + 1) > 0;
+    this.kind = hasKind ? args.text(groupAt) : undefined;
     this.#keyspace = keyspace;
     this.#keysAt = keysAt;
     this.#keys = keys;
