@@ -8,6 +8,7 @@ const library = "FUNCTION LOAD #!lua~name=l$U\\nredis.register_function('f$U',fu
 const keeper = "#!lua~name=l\\nlocal~t={}~redis.register_function('f',function(k,a)~t[a[1]]=a~end)";
 /** All primaries are one server, which would otherwise relay each hello to every link. */
 const quiet = 'SENTINEL DEBUG publish-period 9999999 info-period 9999999';
+const pair = 'TS.CREATE s$U CHUNK_SIZE 48 & TS.CREATE d$U CHUNK_SIZE 48';
 const indexed = 'FT.CREATE i SCHEMA t TEXT ; HSET a t a & HSET b t b';
 const denied = 'ACL SETUSER u on nopass +PING +GET +PUBLISH ; AUTH u p';
 const everything =
@@ -92,7 +93,7 @@ export const dimensions: Readonly<Record<string, Family>> = {
       XADD s IDMP p$U i * f v
       JSON.SET j $ {"a":[1]} ; JSON.GET j $.a ; JSON.GET j $[?(<@.a==1||>@)]
       TS.QUERYINDEX a=b ; TS.CREATE s$U CHUNK_SIZE 48 LABELS a v$U
-      TS.CREATE s$U CHUNK_SIZE 48 & TS.CREATE d$U CHUNK_SIZE 48 & TS.CREATERULE s$U d$U AGGREGATION sum 1`,
+      ${pair} & TS.CREATERULE s$U d$U AGGREGATION sum 1`,
   },
   search: {
     fixtures: {},

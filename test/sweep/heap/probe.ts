@@ -1,6 +1,6 @@
 /**
- * Is loaded into a server's process with `--import`, and reports the size of its live objects and of
- * all allocations so far. It works with any release, because the server takes no part in it.
+ * Is loaded into a server's process with `--import`, and reports the size of its live objects and
+ * of all allocations so far. It works with any release, because the server takes no part in it.
  */
 import { type AddressInfo, createServer } from 'node:net';
 import { getHeapStatistics } from 'node:v8';

@@ -43,7 +43,8 @@ function fill(ask: (line: string) => string, request: (n: number) => string): nu
 }
 
 const library = (n: number): string =>
-  `FUNCTION LOAD #!lua_name=l${n}\nserver['register\\95function']('f${n}',function()end)--${longer}`;
+  `FUNCTION LOAD #!lua_name=l${n}\n` +
+  `server['register\\95function']('f${n}',function()end)--${longer}`;
 
 const kinds: Record<string, [add: (n: number) => string, free: string]> = {
   users: [(n) => `ACL SETUSER u${n} ~${longer}`, 'ACL DELUSER u0'],
