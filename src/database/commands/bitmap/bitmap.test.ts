@@ -334,3 +334,17 @@ test('BITOP writes its result once', (t) => {
   );
   assert.equal(run('BITCOUNT', 'result'), 0);
 });
+
+test('BITPOS finds a bit on either side of each block of a long string', () => {
+  const { run } = started();
+  const bits = 8 * 70_000;
+  for (const bit of [0, 1]) {
+    run('SET', 'long', new Uint8Array(bits / 8).fill(bit === 1 ? 0 : 0xff));
+    assert.equal(run('BITPOS', 'long', bit, 0, -1), -1);
+    const borders = [1, 2, 3, 4].flatMap((n) => [n * 131_072 - 1, n * 131_072]);
+    for (const at of [bits - 1, ...borders.reverse(), 9]) {
+      run('SETBIT', 'long', at, bit);
+      assert.deepEqual([run('BITPOS', 'long', bit), run('BITPOS', 'long', bit, 1)], [at, at]);
+    }
+  }
+});
