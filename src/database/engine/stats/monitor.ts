@@ -11,6 +11,7 @@
  * (4) If a monitoring session runs a transaction itself, its lines are deferred until the
  *     transaction ends, so that they do not become part of the EXEC reply.
  */
+import { latin1Bytes } from '../../../common/base/bytes.ts';
 import type { Args } from '../args.ts';
 import { type Command, commandFlags } from '../command.ts';
 import { quote } from '../config/split-args.ts';
@@ -40,7 +41,7 @@ export type Observer = (shown: Shown) => void;
 
 export class Monitors {
   readonly #sessions = new Set<Session>();
-  #late: { readonly session: Session; readonly line: string }[] = [];
+  #late: { readonly session: Session; readonly line: Uint8Array }[] = [];
   /** In-process callbacks that receive the same commands as the monitoring sessions. */
   readonly #observers = new Set<Observer>();
   /**
@@ -84,7 +85,8 @@ export class Monitors {
     if (!isForced && (shown.command.flags & neverShown) !== 0) return;
     for (const observer of this.#observers) observer(shown);
     if (this.#sessions.size === 0) return;
-    const line = lineOf(shown);
+    // The reply is encoded once for all monitors.
+    const line = latin1Bytes(`+${lineOf(shown).replace(/[\r\n]/g, ' ')}\r\n`);
     for (const session of this.#sessions) {
       if (session === shown.running) this.#late.push({ session, line });
       else send(session, line);
@@ -115,8 +117,8 @@ function lineOf({ args, database, nowMs, session }: Shown): string {
   return line;
 }
 
-function send(session: Session, line: string): void {
+function send(session: Session, line: Uint8Array): void {
   if (session.isClosing || session.isMuted) return;
-  session.reply.simple(line);
+  session.reply.raw(line, 0, line.length);
   session.carrier.wake();
 }
