@@ -180,7 +180,13 @@ export class Blocking {
       keys.push(name);
       this.#heap.keep(session, 1, name.length);
       if (queue === undefined) {
-        queue = { sessions: new Set(), needing: 0, type: options.type, kinds: undefined, askedMs: 0 };
+        queue = {
+          sessions: new Set(),
+          needing: 0,
+          type: options.type,
+          kinds: undefined,
+          askedMs: 0,
+        };
         waiting.set(name, queue);
         this.keyCount++;
       }
