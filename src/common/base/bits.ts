@@ -10,6 +10,8 @@ import { kernelsFor } from './kernels/kernels.ts';
  * Int32Array view is not worthwhile.
  */
 const wordBytesMin = 128;
+/** Counting in place needs a new view of the bytes, so the kernel's copy pays off early. */
+const kernelBytesMin = 512;
 /** A long search skips blocks of this size by counting their bits, which is three times as fast. */
 const blockBytes = 16_384;
 
@@ -32,7 +34,7 @@ function wordsWithin(bytes: Uint8Array, start: number, end: number): Int32Array 
 /** Returns the number of set bits. @hot (bench/micro/bits.ts) */
 export function countOnes(bytes: Uint8Array, start: number, end: number): number {
   if (end - start < wordBytesMin) return countOnesByByte(bytes, start, end);
-  const kernels = kernelsFor(end - start);
+  const kernels = kernelsFor(end - start, kernelBytesMin);
   if (kernels !== undefined) {
     const rest = end - ((end - start) & 63);
     return (

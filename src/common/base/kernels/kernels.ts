@@ -46,8 +46,8 @@ const blockBytes = { crc: 32_768, others: 16_384 };
 let loaded: Kernels | undefined | null = null;
 
 /** Returns the kernels if they can run, and should for an input of this length. */
-export function kernelsFor(length: number): Kernels | undefined {
-  if (length < bytesMin || systemMemory.isLimited) return undefined;
+export function kernelsFor(length: number, lengthMin = bytesMin): Kernels | undefined {
+  if (length < lengthMin || systemMemory.isLimited) return undefined;
   if (loaded !== null) return loaded;
   const exports = instantiate<Exports>(moduleBytes);
   loaded = exports && new Kernels(exports);
