@@ -104,7 +104,9 @@ test('the slow log is counted, and its entries are truncated as configured', () 
 });
 
 test('scripts grow neither the script cache nor the error statistics without bound', () => {
-  const { ask, client, fields } = made();
+  const { ask, client, fields, server } = made();
+  // In the test's small heap, the limit in bytes would apply before the limit of 500 scripts.
+  server.server.engine.heapUse.limitBytes *= 2;
   for (let i = 0; i < 510; i++) client.ask('EVAL', `return {err='E${i} failed'}`, '0');
   ask('NOSUCH');
   assert.equal(ask('INFO errorstats').match(/^errorstat_/gm)?.length, 130);
