@@ -7,7 +7,7 @@
  * (2) Flushing or swapping a database makes a watcher dirty if the watched key exists before or
  *     after the operation.
  */
-import { latin1, latin1Bytes, textBytesMax } from '../../common/base/bytes.ts';
+import { latin1, latin1Bytes, textBytesMax, writeLatin1 } from '../../common/base/bytes.ts';
 import { ChurnMap } from './churn-map.ts';
 import type { Database } from './database.ts';
 import type { HeapUse, HeapUser } from './heap-use.ts';
@@ -26,6 +26,9 @@ interface Watch {
   readonly database: number;
   wasExpired: boolean;
 }
+
+/** Allocating an array for each lookup would take longer than the lookup. */
+const nameBytes = new Uint8Array(4096);
 
 export class WatchedKeys {
   readonly #keyspace: Keyspace;
@@ -58,7 +61,7 @@ export class WatchedKeys {
     const watches = this.#watches[db.index];
     const others = watches.get(name);
     if (others?.has(watcher)) return;
-    const ref = db.find(key, start, end);
+    const ref = db.expiringSize === 0 ? 0 : db.find(key, start, end);
     const wasExpired = ref !== 0 && this.#keyspace.isExpired(ref);
     const watch: Watch = { watcher, name, database: db.index, wasExpired };
     const own = this.#byWatcher.get(watcher) ?? [];
@@ -91,8 +94,9 @@ export class WatchedKeys {
   hasExpired(watcher: Watcher): boolean {
     const own = this.#byWatcher.get(watcher) ?? [];
     return own.some((watch) => {
-      if (watch.wasExpired) return false;
-      const ref = this.#find(this.#keyspace.databases[watch.database], watch.name);
+      const db = this.#keyspace.databases[watch.database];
+      if (watch.wasExpired || db.expiringSize === 0) return false;
+      const ref = this.#find(db, watch.name);
       return ref !== 0 && this.#keyspace.isExpired(ref);
     });
   }
@@ -103,11 +107,11 @@ export class WatchedKeys {
     const name = latin1(key, start, end);
     const watches = this.#watches[database].get(name);
     if (watches === undefined) return;
-    const isGone = this.#keyspace.databases[database].find(key, start, end) === 0;
+    const db = this.#keyspace.databases[database];
     for (const watch of [...watches.values()]) {
       if (watch === undefined) continue;
       if (watch.wasExpired) {
-        if (isGone) watch.wasExpired = false;
+        if (db.find(key, start, end) === 0) watch.wasExpired = false;
         continue;
       }
       watch.watcher.isDirtyByWatch = true;
@@ -163,7 +167,7 @@ export class WatchedKeys {
   }
 
   #find(db: Database, name: string): number {
-    const bytes = latin1Bytes(name);
-    return db.find(bytes, 0, bytes.length);
+    if (name.length > nameBytes.length) return db.find(latin1Bytes(name), 0, name.length);
+    return db.find(nameBytes, 0, writeLatin1(name, nameBytes, 0));
   }
 }

@@ -11,7 +11,7 @@
  * (4) If a monitoring session runs a transaction itself, its lines are deferred until the
  *     transaction ends, so that they do not become part of the EXEC reply.
  */
-import { latin1Bytes } from '../../../common/base/bytes.ts';
+import { writeLatin1 } from '../../../common/base/bytes.ts';
 import type { Args } from '../args.ts';
 import { type Command, commandFlags } from '../command.ts';
 import { quote } from '../config/split-args.ts';
@@ -22,6 +22,9 @@ import type { Session } from '../session.ts';
  */
 const shownBytesMax = 1024 * 1024;
 const lineLengthMax = 4 * 1024 * 1024;
+
+/** Allocating an array for each line would take longer than encoding it. */
+const lineBytes = new Uint8Array(4096);
 
 const neverShown = commandFlags.admin | commandFlags.noMonitor;
 
@@ -86,10 +89,12 @@ export class Monitors {
     for (const observer of this.#observers) observer(shown);
     if (this.#sessions.size === 0) return;
     // The reply is encoded once for all monitors.
-    const line = latin1Bytes(`+${lineOf(shown).replace(/[\r\n]/g, ' ')}\r\n`);
+    const text = `+${lineOf(shown).replace(/[\r\n]/g, ' ')}\r\n`;
+    const line = text.length > lineBytes.length ? new Uint8Array(text.length) : lineBytes;
+    const end = writeLatin1(text, line, 0);
     for (const session of this.#sessions) {
-      if (session === shown.running) this.#late.push({ session, line });
-      else send(session, line);
+      if (session === shown.running) this.#late.push({ session, line: line.slice(0, end) });
+      else send(session, line, end);
     }
   }
 
@@ -98,7 +103,7 @@ export class Monitors {
     if (this.#late.length === 0) return;
     const late = this.#late;
     this.#late = [];
-    for (const { session, line } of late) send(session, line);
+    for (const { session, line } of late) send(session, line, line.length);
   }
 }
 
@@ -117,8 +122,8 @@ function lineOf({ args, database, nowMs, session }: Shown): string {
   return line;
 }
 
-function send(session: Session, line: Uint8Array): void {
+function send(session: Session, line: Uint8Array, end: number): void {
   if (session.isClosing || session.isMuted) return;
-  session.reply.raw(line, 0, line.length);
+  session.reply.raw(line, 0, end);
   session.carrier.wake();
 }
