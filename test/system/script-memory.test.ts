@@ -107,6 +107,19 @@ test('a library that has filled the heap can be deleted', async (t) => {
   assert.equal(await client.run('EVAL', 'return 1', '0'), '1');
 });
 
+test('a library that keeps its arguments is stopped before the heap is full', async (t) => {
+  const client = await connectToSmallHeap(t);
+  const library = `#!lua name=keep
+    local t = {}
+    redis.register_function('keep', function(_, args) t[#t + 1] = args[1] return 1 end)`;
+  assert.equal(await client.run('FUNCTION', 'LOAD', library), 'keep');
+  let reply = '1';
+  while (reply === '1') reply = await client.run('FCALL', 'keep', '0', 'x'.repeat(100_000));
+  assert.match(reply, /^-ERR not enough memory/);
+  assert.equal(await client.run('FUNCTION', 'DELETE', 'keep'), 'OK');
+  assert.equal(await client.run('EVAL', 'return 1', '0'), '1');
+});
+
 test("a script's writes fit the heap of a replica, which queues them as a transaction", async (t) => {
   // The script becomes busy on any machine, and WAIT must still include its writes.
   const options = ['--repl-diskless-sync-delay', '0', '--busy-reply-threshold', '1'];

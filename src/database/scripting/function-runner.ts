@@ -17,7 +17,7 @@ import {
   registration,
 } from './function-library.ts';
 import { Functions } from './functions.ts';
-import { requireHeapSpace, rethrowAsReply } from './memory-refusal.ts';
+import { requestBytes, requireHeapSpace, rethrowAsReply } from './memory-refusal.ts';
 import { addConstants, guarded } from './redis-library.ts';
 import { newRun } from './run.ts';
 import type { ScriptRunner } from './runner.ts';
@@ -167,6 +167,8 @@ export class FunctionRunner {
     const { lua } = this.#lua;
     let args: LuaTable[];
     try {
+      // Unlike a script, a library can keep its arguments.
+      lua.heap.reserve(requestBytes(ctx.args));
       const lists = argumentsOf(ctx, keyCount);
       args = [LuaTable.ofList(lua.heap, lists[0]), LuaTable.ofList(lua.heap, lists[1])];
     } catch (error) {

@@ -19,9 +19,15 @@ const checkedBytesMin = 256 * 1024;
 
 /** Refuses a request whose arguments would not fit in the heap once converted to strings. */
 export function requireHeapSpace(allowance: Allowance, args: Args): void {
+  const bytes = requestBytes(args);
+  if (bytes >= checkedBytesMin && allowance(bytes) < bytes) fail(noMemory);
+}
+
+/** Returns the heap that the arguments take as strings. */
+export function requestBytes(args: Args): number {
   let bytes = 0;
   for (let i = 1; i < args.count; i++) bytes += args.length(i) + argumentBytes;
-  if (bytes >= checkedBytesMin && allowance(bytes) < bytes) fail(noMemory);
+  return bytes;
 }
 
 /** Rethrows `error`. An out-of-memory error is converted to an error reply. */
