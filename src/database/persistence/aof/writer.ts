@@ -9,7 +9,9 @@
  * A write does not wait for a running fsync of its own file. It is postponed, for up to 2 seconds,
  * only while the previous incremental file is being synced. Otherwise a crash could leave the new
  * data on disk while older data in the previous file is lost. Its reply waits (`fsync-policy.ts`).
- * Between `pause` and `resume`, a write is postponed without a limit, because it has no file yet.
+ * Between `pause` and `resume`, a write is postponed too, because it has no file yet. After the
+ * same time, or at `pausedBytesMax`, the thread blocks until it has one, which stops further
+ * writes.
  *
  * The file contains only complete commands and transactions, except after a short write that could
  * not be undone.
@@ -57,6 +59,7 @@ export interface WriterHost {
 }
 
 const postponedSecondsMax = 2;
+const pausedBytesMax = 16 * 1024 * 1024;
 const secondsBetweenErrors = 30;
 const never = -1;
 /** A position in the AOF, counted across all files, and the matching replication offset. */
@@ -291,9 +294,7 @@ export class LogWriter {
    */
   flush(isForced: boolean): void {
     if (this.#isPaused) {
-      // A write that blocks for its own fsync gains nothing by waiting.
-      const blocks = this.syncsAlways && !this.syncsInBackground && this.#stream.length > 0;
-      if (!isForced && !blocks) return;
+      if (!isForced && this.#awaitsFile()) return;
       this.hurry();
       assert(!this.#isPaused, 'AOF: a forced write has a file');
     }
@@ -329,6 +330,14 @@ export class LogWriter {
     if (this.#policy === 'always') return true;
     const isTime = this.#seconds() > this.#lastSyncSeconds && this.pendingSyncs === 0;
     return this.#policy === 'everysec' && isTime;
+  }
+
+  #awaitsFile(): boolean {
+    const { length } = this.#stream;
+    if (length === 0) return true;
+    // A write that blocks for its own fsync gains nothing by waiting.
+    const blocks = this.syncsAlways && !this.syncsInBackground;
+    return !blocks && length < pausedBytesMax && this.#postpones();
   }
 
   /** Returns true if the write should be postponed because an fsync is still running. */

@@ -152,3 +152,30 @@ for (const command of ['SHUTDOWN', 'CONFIG SET appendonly no', 'FLUSHALL']) {
     }
   });
 }
+
+/** Starts a rewrite on a disk that stalls for a minute. */
+function stalled(): Trial {
+  const trial = new Trial('everysec');
+  trial.machine.disk.stalledUntilUs = trial.world.nowUs + 60_000_000;
+  trial.send(['BGREWRITEAOF']);
+  trial.answers(1);
+  return trial;
+}
+
+test('a write waits two seconds for its file, and then the server blocks and reports it', () => {
+  const trial = stalled();
+  trial.send(['INCR', 'n']);
+  trial.advance(900);
+  assert.equal(trial.blockingSyncs, 0);
+  trial.advance(1300);
+  assert.notEqual(trial.blockingSyncs, 0);
+  assert.notEqual(trial.server!.aof.log.writer.delayedSyncs, 0);
+});
+
+test('the server blocks before the writes that wait for their file take more than 16 MiB', () => {
+  const trial = stalled();
+  const { stream } = trial.server!.aof.log;
+  for (let i = 0; i < 24; i++) trial.send(['SETRANGE', 'a', '0', 'x'.repeat(2 ** 20)]);
+  assert(trial.world.runUntil(() => stream.length > 18 * 2 ** 20 || trial.blockingSyncs > 0, 1e6));
+  assert.notEqual(trial.blockingSyncs, 0);
+});
