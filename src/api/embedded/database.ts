@@ -231,8 +231,8 @@ export class OpenDatabase extends Caller implements Database {
   #exit(): void {
     this.connections.flush();
     // A server on this thread could not read in the meantime.
-    if (this.#role?.server?.connect === undefined) this.#unsent.sendNow();
-    const why = this.#endRoleNow?.();
+    const isSent = this.#role?.server?.connect !== undefined || this.#unsent.sendNow();
+    const why = this.#endRoleNow?.() ?? (isSent ? undefined : 'it did not read the last commands');
     if (why !== undefined && !this.isDeleted) {
       attemptVoid(() => writeSync(2, `The database in ${this.directory} failed: ${why}\n`));
     }

@@ -49,8 +49,8 @@ export class UnsentWrites {
     return socket.once('close', () => this.#sockets.delete(socket));
   };
 
-  /** Blocks until all is sent; see (1). The sockets cannot be used afterwards. */
-  sendNow(): void {
+  /** Blocks until all is sent. Returns false in case (1). The sockets cannot be used afterwards. */
+  sendNow(): boolean {
     let backlogs = [...this.#sockets].flatMap(([socket, { entries }]) =>
       backlogOf(socket, entries),
     );
@@ -63,6 +63,7 @@ export class UnsentWrites {
       else Atomics.wait(sleeper, 0, 0, retryMs);
       backlogs = backlogs.filter(({ pieces }) => pieces.length > 0);
     }
+    return backlogs.length === 0;
   }
 }
 

@@ -7,6 +7,7 @@ import { Worker } from 'node:worker_threads';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { until } from '../../until.ts';
+import { freePort } from '../ports.ts';
 import { scratchDirectory } from '../program.ts';
 import { Application, open, runOnce, testModes } from './application.ts';
 
@@ -147,7 +148,22 @@ test('a paused owner does not keep a process from exiting', { skip: onWindows },
     process.kill(${owner.child.pid}, 'SIGSTOP');
     db.call('SET', 'a', Buffer.alloc(20e6));
     process.exit(3);`;
+  const application = new Application(t, directory, code);
+  assert.deepEqual(await application.end(), ['3']);
+  assert.match(application.errors, /failed: it did not read the last commands/);
+});
+
+testModes("writes to the database's own port are kept too", async (t, inline) => {
+  if (onWindows && inline) return t.skip(onWindows);
+  const directory = scratchDirectory(t);
+  const port = await freePort();
+  const code = `await open(directory, { inline: ${inline}, port: ${port} });
+    const redis = new Redis(${port});
+    await redis.ping();
+    for (let i = 0; i < 100; i++) redis.incr('n');
+    process.exit(3);`;
   assert.deepEqual(await new Application(t, directory, code).end(), ['3']);
+  assert.equal(await runOnce(directory, ['GET', 'n']), '100');
 });
 
 testModes('the options are plain data, and db.url is as fast as they are', async (_, inline) => {

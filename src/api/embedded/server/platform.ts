@@ -18,6 +18,7 @@ import { releaseLocks } from '../../../platforms/node/locks/locks.ts';
 import { skipProbeIfTested } from '../../../platforms/node/network/socket-internals-probe.ts';
 import { guestDirectory } from '../../../platforms/node/working-directory.ts';
 import type { Server } from '../../../server/server.ts';
+import { readLastRequests } from './last-requests.ts';
 import { SocketFile } from './socket-file.ts';
 
 export interface PlatformOptions {
@@ -91,9 +92,7 @@ export class EmbeddedPlatform {
     };
   }
 
-  /**
-   * While the process exits, runs the requests that it has sent through the in-process transport.
-   */
+  /** While the process exits, runs the requests that it has sent. */
   runWaitingRequests(server: Server): void {
     const { engine } = server;
     // A module's handler may have called `process.exit`.
@@ -101,6 +100,7 @@ export class EmbeddedPlatform {
     this.#isExiting = true;
     engine.scheduler.sliceUs = lastSliceUs;
     this.#queue?.drain();
+    if (!this.isOver) readLastRequests(server);
     if (!this.isOver) server.event(() => engine.scheduler.run());
     this.#queue?.drain();
   }
