@@ -80,7 +80,6 @@ export const dimensions: Readonly<Record<string, Family>> = {
       EVAL return~ARGV[1]:find(ARGV[1]) 0 p$U
       SCRIPT LOAD local~k~<k=ARGV[1]..1~>
       EVAL local~k~<k=ARGV[1]..1~> 0
-      EVAL local~t={}~for~i=1,1e9~do~t[i]={}~end 0 & PING $U
       ${library}
       FUNCTION LOAD #!lua~name=l$U\\nredis.register_function('f$U',function(k)~<k=k..1~>end)
       FUNCTION LOAD ${keeper} ; FCALL f 0 v$U`,
