@@ -5,6 +5,9 @@ import type { DirectiveName } from '../../engine/config/directives/table.ts';
 import type { Context } from '../../engine/context.ts';
 import type { Scorer } from './execute/scoring.ts';
 
+/** The size limit of a TEXT or TAG field, which is tokenized on the JavaScript heap. */
+export const textBytesMax = 16 * 1024 * 1024;
+
 export type SearchSettings = Readonly<ReturnType<typeof read>>;
 
 const cache = new WeakMap<Config, SearchSettings>();
@@ -29,8 +32,10 @@ function termsMaxOf(heapLimitBytes: number): number {
 
 function read(config: Config, heapLimitBytes: number) {
   return {
-    /** The most different terms, or tags of one field, in a document. */
+    /** The most different terms and tags, together, in a document. */
     termsMax: termsMaxOf(heapLimitBytes),
+    /** The size of all fields that an index reads from a document, except vectors. */
+    documentBytesMax: Math.max(textBytesMax, Math.floor(heapLimitBytes / 8)),
     defaultDialect: config.integer('search-default-dialect'),
     /** 0 selects the longest allowed timeout, `timeoutMsMax` in query/limits.ts. */
     timeoutMs: config.integer('search-timeout'),

@@ -96,7 +96,9 @@ test('stored definitions load beyond the limit, and count', () => {
   memory.heapLimitBytes /= 2;
   assert.ok(start());
   assert.equal(ask(`FCALL f${count - 1} 0`), 'null');
-  assert.match(ask('ACL SETUSER u'), refusal);
+  assert.match(ask(`ACL SETUSER u ~${longer}`), refusal);
+  assert.equal(ask('ACL SETUSER default >secret'), 'OK');
+  assert.doesNotMatch(ask('SCRIPT LOAD return_1'), /^-/);
 });
 
 test('an ACL file that is too large changes nothing, and stops a start with a message', () => {
@@ -133,8 +135,21 @@ test('the terms of a document are limited by the size of the heap', () => {
   const { ask } = withHeap(4);
   const words = (count: number): string => Array.from({ length: count }, (_, i) => i).join();
   ask('FT.CREATE i SCHEMA t TEXT g TAG');
-  ask(`HSET fits t ${words(5900)} g ${words(5900)}`);
+  ask(`HSET fits t ${words(2900)} g ${words(2900)}`);
+  ask(`HSET both t ${words(3100)} g ${words(3100)}`);
   ask(`HSET terms t ${words(6100)}`);
   ask(`HSET tags g ${words(6100)}`);
   assert.equal(ask('FT.SEARCH i * NOCONTENT'), '1,fits');
+});
+
+test('the fields of a document share one limit on their size and one on their tags', () => {
+  const { ask } = withHeap(4);
+  const tags = Array.from({ length: 3100 }, (_, i) => i).join();
+  const word = 'x'.repeat(8.5 * 2 ** 20);
+  ask('FT.CREATE i SCHEMA a TAG b TAG c TAG NOINDEX');
+  for (const value of [tags, word]) {
+    ask(`HSET fits a ${value} c ${value}`);
+    ask(`HSET exceeds a ${value} b ${value}`);
+    assert.equal(ask('FT.SEARCH i * NOCONTENT'), '1,fits');
+  }
 });

@@ -42,6 +42,9 @@ interface Occurrences {
 export class DocumentTerms {
   length = 0;
   frequencyMax = 0;
+  /** The document's other fields are on the heap at the same time, so they count here too. */
+  tags = 0;
+  bytes = 0;
   readonly #analyzer: Analyzer;
   readonly #settings: SearchSettings;
   readonly #language: Language;
@@ -55,6 +58,10 @@ export class DocumentTerms {
     this.#language = language;
   }
 
+  get termsLeft(): number {
+    return this.#settings.termsMax - this.#terms.size - this.tags;
+  }
+
   /**
    * Describes the limit that the document exceeds, if any. Once a limit is exceeded, further words
    * are dropped.
@@ -62,7 +69,7 @@ export class DocumentTerms {
   get excess(): string | undefined {
     const { termsMax } = this.#settings;
     const occurrencesMax = termsMax * occurrencesPerTermMax;
-    if (this.#terms.size >= termsMax) return `${termsMax} different terms`;
+    if (this.termsLeft <= 0) return `${termsMax} different terms`;
     return this.#occurrences > occurrencesMax ? `${occurrencesMax} terms` : undefined;
   }
 

@@ -3,14 +3,10 @@ import { trimEnds } from '../../../../common/base/ascii.ts';
 import { latin1 } from '../../../../common/base/bytes.ts';
 import { parseDouble } from '../../../../common/base/number.ts';
 import type { TagField } from '../schema/definition.ts';
+import { textBytesMax } from '../settings.ts';
 import { foldCase } from '../text/case-folding.ts';
 import { type FieldInput, IndexingFailure, type JsonMatch } from './field-index.ts';
 
-/**
- * The size limit of a TEXT or TAG field. A limit is needed because the field is tokenized on the
- * JavaScript heap.
- */
-const textBytesMax = 16 * 1024 * 1024;
 const quotedBytesMax = 128;
 
 const tooLong = new IndexingFailure('LIMIT_OVER', `The field is longer than ${textBytesMax} bytes`);
@@ -24,6 +20,16 @@ function elementsOf(matches: readonly JsonMatch[]): JsonMatch[] {
   const elements: readonly JsonMatch[] =
     matches.length === 1 && Array.isArray(first) ? first : matches;
   return elements.filter((element) => element !== null);
+}
+
+/** Returns the size of a field's content. A JSON value other than a string counts as a number. */
+export function inputBytes(input: FieldInput): number {
+  if (input.kind === 'hash') return input.bytes.length;
+  let bytes = 0;
+  for (const element of elementsOf(input.matches)) {
+    bytes += typeof element === 'string' ? element.length + 1 : Float64Array.BYTES_PER_ELEMENT;
+  }
+  return bytes;
 }
 
 export function textsOf(input: FieldInput, type: 'TEXT' | 'TAG'): string[] | IndexingFailure {

@@ -25,6 +25,7 @@ import { DocumentTerms } from './document-terms.ts';
 import { Failures } from './failures.ts';
 import { type FieldIndex, IndexingFailure } from './field-index.ts';
 import { FieldStore, type ParsedField } from './field-store.ts';
+import { inputBytes } from './field-values.ts';
 import { IndexFilter } from './index-filter.ts';
 import { KeyDocument } from './key-document.ts';
 import type { IdCursor, IndexReader, Meter, NumericRange, StoredDocument } from './reader.ts';
@@ -254,7 +255,7 @@ export class SearchIndex implements IndexReader {
     const terms = new DocumentTerms(this.analyzer, settings, document.language);
     const parsed: (ParsedField | undefined)[] = [];
     for (const store of stores) {
-      const value = this.#parse(store, terms, settings.termsMax);
+      const value = this.#parse(store, terms, settings);
       if (value instanceof IndexingFailure) {
         this.failures.add(key, store.field, value);
         return false;
@@ -281,19 +282,28 @@ export class SearchIndex implements IndexReader {
   #parse(
     store: FieldStore,
     terms: DocumentTerms,
-    termsMax: number,
+    { documentBytesMax }: SearchSettings,
   ): ParsedField | IndexingFailure | undefined {
     const { field } = store;
     let parsed: ParsedField | IndexingFailure | undefined;
     try {
       const input = this.#document.input(field.path);
-      parsed = input === undefined ? undefined : store.parse(input, termsMax);
+      const isKept = field.type !== 'VECTOR' && (field.isIndexed || field.isSortable);
+      const bytes = input !== undefined && isKept ? inputBytes(input) : 0;
+      // The first field has its own limit and error.
+      if (terms.bytes > 0 && terms.bytes + bytes > documentBytesMax) {
+        return new IndexingFailure('LIMIT_OVER', `The document exceeds ${documentBytesMax} bytes`);
+      }
+      terms.bytes += bytes;
+      parsed = input === undefined ? undefined : store.parse(input, terms.termsLeft);
     } catch (error) {
       // Evaluating a JSON path throws if the evaluation exceeds a limit.
       if (error instanceof ReplyError) return new IndexingFailure('GENERIC', error.text);
       throw error;
     }
-    if (field.type !== 'TEXT' || parsed instanceof IndexingFailure) return parsed;
+    if (parsed instanceof IndexingFailure) return parsed;
+    if (field.type === 'TAG') terms.tags += parsed?.texts?.length ?? 0;
+    if (field.type !== 'TEXT') return parsed;
     terms.addField(field, parsed?.texts ?? []);
     if (terms.excess === undefined) return parsed;
     return new IndexingFailure('LIMIT_OVER', `The document has more than ${terms.excess}`);
