@@ -66,7 +66,7 @@ export class Scripts {
     if (this.cache.isEvictable(script)) {
       this.cache.use(script);
       this.#trim();
-      requireDefinitionRoom(ctx, cachedBytes(text));
+      requireDefinitionRoom(ctx, cachedBytes(text), 'scripts');
     }
     this.cache.keep(script);
     return script;

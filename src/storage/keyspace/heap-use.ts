@@ -44,6 +44,8 @@ const lastShare = 0.95;
 const discardableShareMax = 0.25;
 /** All definitions together. The rest of the heap lets the server replace, save and load them. */
 const definitionShareMax = 0.25;
+/** Users and scripts can each take this much, so that full indexes stop no login or application. */
+const reserveShare = 1 / 128;
 /** Smaller growth is not refused, so that `on` can always become `off`. */
 const editBytesMax = 16;
 /** Of a container's memory. Code takes several times its estimate, partly outside the heap. */
@@ -127,10 +129,14 @@ export class HeapUse {
     return true;
   }
 
-  /** Returns true if the definitions may grow by `bytes`. */
-  admitsDefinition(bytes: number): boolean {
+  /** Returns true if the definitions may grow by `bytes`. `kind` selects a reserve. */
+  admitsDefinition(bytes: number, kind = ''): boolean {
     if (bytes <= editBytesMax) return true;
-    return this.#definedBytes + bytes <= this.limitBytes * definitionShareMax && this.admits(bytes);
+    const ownBytes = this.definitions.get(kind)?.() ?? Number.POSITIVE_INFINITY;
+    const fits =
+      ownBytes + bytes <= this.limitBytes * reserveShare ||
+      this.#definedBytes + bytes <= this.limitBytes * definitionShareMax;
+    return fits && this.admits(bytes);
   }
 
   get #definedBytes(): number {

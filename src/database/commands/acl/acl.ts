@@ -174,7 +174,7 @@ function setUser(ctx: Context): void {
   if (hasSpaces(name)) fail("ERR Usernames can't contain spaces or null characters");
   const user = engine.acl.users.changed(name, rulesOf(ctx));
   if (typeof user === 'string') fail(`ERR ${user}`);
-  requireDefinitionRoom(ctx, engine.acl.users.sizes.growth(name, user.text));
+  requireDefinitionRoom(ctx, engine.acl.users.sizes.growth(name, user.text), 'users');
   engine.acl.put(engine.sessions, user, session);
   reply.ok();
 }
@@ -221,7 +221,7 @@ function setRole(ctx: Context): void {
   for (let i = 2; i < args.count; i++) args.hide(i);
   const name = args.text(2);
   const wrong = engine.acl.users.roles.change(name, rulesOf(ctx), (bytes) =>
-    requireDefinitionRoom(ctx, bytes),
+    requireDefinitionRoom(ctx, bytes, 'users'),
   );
   if (wrong !== undefined) fail(`ERR ${wrong}`);
   engine.acl.roleChanged(engine.sessions, name, session);

@@ -150,7 +150,7 @@ export class Acl implements UserDefaults {
   readFile(text: string, path: string): AclFile | string {
     const bytes = ruleBytes(text);
     const heap = this.#heap;
-    if (heap.admitsDefinition(bytes - this.users.heapBytes) && heap.admits(bytes)) {
+    if (heap.admitsDefinition(bytes - this.users.heapBytes, 'users') && heap.admits(bytes)) {
       return this.users.readFile(text, path);
     }
     return `${path}: ${noDefinitionRoom}`;

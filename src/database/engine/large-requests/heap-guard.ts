@@ -62,8 +62,10 @@ export function requireHeapForText({ args, engine, session }: Context, bytesEach
 export function requireDefinitionRoom(
   { engine, session }: Pick<Context, 'engine' | 'session'>,
   bytes: number,
+  reserve?: 'users' | 'scripts',
 ): void {
-  if (!session.repeats && !engine.heapUse.admitsDefinition(bytes)) fail(`ERR ${noDefinitionRoom}`);
+  if (session.repeats || engine.heapUse.admitsDefinition(bytes, reserve)) return;
+  fail(`ERR ${noDefinitionRoom}`);
 }
 
 /**
