@@ -346,6 +346,32 @@ test('each member logs each change with its origin, and no secret', () => {
   }
 });
 
+test('the names of deleted users are kept up to a limit in bytes', () => {
+  const group = new Group(14);
+  for (let i = 0; i < 14; i++) {
+    const name = String(i).padEnd(100_000, 'x');
+    runOn(group, group.leader, `ACL SETUSER ${name}`, `ACL DELUSER ${name}`);
+  }
+  group.advance(1000);
+  for (const { server } of group.members) {
+    const names = server!.raft!.settings.access.incarnations.map(([name]) => /\d+/.exec(name)?.[0]);
+    assert.equal(names.join(), '4,5,6,7,8,9,10,11,12,13');
+  }
+});
+
+test('changes of users that would fill the heap cause a snapshot', () => {
+  const group = new Group(15);
+  const servers = group.members.map(({ server }) => server!);
+  for (const { engine } of servers) engine.heapUse.limitBytes = 32 * 500_000;
+  runOn(group, group.leader, `ACL SETUSER app ~${'x'.repeat(100_000)}`);
+  for (let i = 0; i < 20; i++) {
+    assert.deepEqual(runOn(group, group.leader, `ACL SETUSER app ${i % 2 ? 'on' : 'off'}`), ['OK']);
+    group.advance(300);
+  }
+  for (const { raft } of servers) assert(raft!.log.configurationBytes < 700_000);
+  assertSameUsers(group);
+});
+
 test('ACL LOAD on a follower loads the file that ACL SAVE wrote there', () => {
   const group = new Group(11, { args: ['--aclfile', '/users.acl'], starts: false });
   for (const member of group.members) {

@@ -32,6 +32,7 @@ import {
 } from './names.ts';
 
 const tombstonesMax = 4096;
+const tombstoneBytesMax = 256 * tombstonesMax;
 
 export class Access {
   /** The server has the changes of the entries up to here. */
@@ -64,7 +65,13 @@ export class Access {
       changes.push(this.note([name, line]));
     }
     if (!changes.some(([, value]) => value === tombstone)) return changes;
-    const oldest = this.#tombstones.slice(0, -tombstonesMax);
+    const tombstones = this.#tombstones;
+    let bytes = 0;
+    const lastDropped = tombstones.findLastIndex(([name], at) => {
+      bytes += name.length;
+      return bytes > tombstoneBytesMax || at < tombstones.length - tombstonesMax;
+    });
+    const oldest = tombstones.slice(0, lastDropped + 1);
     return changes.concat(oldest.map(([name]) => this.note([name, undefined])));
   }
 

@@ -23,6 +23,8 @@ const retryMs = 5000;
 const [restMsMin, restMsMax] = [500, 30_000];
 /** A snapshot is urgent once the log has used this share of its room beyond the threshold. */
 const urgentShare = 0.25;
+/** The log's changes of users and directives stay on the heap until a snapshot has them. */
+const configurationShareMax = 1 / 32;
 
 export class Snapshots {
   readonly backpressure: Backpressure;
@@ -47,6 +49,7 @@ export class Snapshots {
     this.#store = raft.storage.snapshots;
     this.backpressure = new Backpressure(raft, this);
     this.transfers = new SnapshotTransfers(raft, this);
+    raft.host.engine.heapUse.definitions.set('raft log', () => raft.log.configurationBytes);
   }
 
   get thresholdBytes(): number {
@@ -78,7 +81,7 @@ export class Snapshots {
 
   /** Must be called between turns, when all changes are in the log. */
   tick(): void {
-    const { applier, consensus, host } = this.#raft;
+    const { applier, consensus, host, log } = this.#raft;
     const { backpressure, transfers } = this;
     this.#compact();
     this.#wasLate ||=
@@ -87,8 +90,10 @@ export class Snapshots {
     if (host.snapshots.isOccupied || host.engine.gates.busy !== undefined) return;
     // A new snapshot would make the transfer of the current one start again.
     const dueBytes = transfers.isSending ? backpressure.allowedBytes : this.thresholdBytes;
+    const fillsHeap =
+      log.configurationBytes >= host.engine.heapUse.limitBytes * configurationShareMax;
     const isDue =
-      (this.backlogBytes >= dueBytes || backpressure.isOutOfSpace) &&
+      (this.backlogBytes >= dueBytes || backpressure.isOutOfSpace || fillsHeap) &&
       !transfers.isReceiving &&
       applier.appliedIndex >= consensus.commitIndex &&
       applier.appliedIndex > (this.#store.current?.index ?? 0);

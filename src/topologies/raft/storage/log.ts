@@ -9,6 +9,7 @@
  */
 import { assert } from '../../../common/base/assert.ts';
 import { Failure } from '../../../common/platform/failure.ts';
+import { logEntryBytes } from '../../../storage/keyspace/heap-use.ts';
 import { type Membership, noMembers } from '../core/membership.ts';
 import type { Entry, Log, LogBase, LogChange, TermStart } from '../core/protocol.ts';
 import { isAccess, isConfiguration } from '../settings/names.ts';
@@ -50,6 +51,8 @@ export class RaftLog implements Log {
   files: LogFiles;
   /** The changes of users and directives since the snapshot, in order. */
   configurationEntries: { readonly index: number; readonly settings: SettingChange[] }[] = [];
+  /** The heap that they take. */
+  configurationBytes = 0;
   /** Called when an entry turns out to be unreadable. */
   onUnreadable: (index: number, why: string) => void = () => {};
   readonly #host: LogFilesHost;
@@ -77,9 +80,14 @@ export class RaftLog implements Log {
     this.lastOffset = offset;
     this.#terms = [...(base.terms ?? [{ index, term }])];
     this.#memberships = [{ index, membership }];
-    this.configurationEntries = [];
+    this.#keepConfiguration(() => false);
     this.#cache = [];
     this.#cacheBytes = 0;
+  }
+
+  #keepConfiguration(isKept: (index: number) => boolean): void {
+    this.configurationEntries = this.configurationEntries.filter(({ index }) => isKept(index));
+    this.configurationBytes = heapBytesOf(this.configurationEntries.flatMap((one) => one.settings));
   }
 
   /** At start-up, registers the next entry that the files hold. */
@@ -95,6 +103,7 @@ export class RaftLog implements Log {
         ([name]) => isConfiguration(name) || isAccess(name),
       );
       if (settings.length > 0) this.configurationEntries.push({ index, settings });
+      this.configurationBytes += heapBytesOf(settings);
     }
     this.lastIndex = index;
     this.lastTerm = term;
@@ -250,7 +259,7 @@ export class RaftLog implements Log {
     }
     this.#terms = this.#terms.filter((start) => start.index < index);
     this.#memberships = this.#memberships.filter((change) => change.index < index);
-    this.configurationEntries = this.configurationEntries.filter((entry) => entry.index < index);
+    this.#keepConfiguration((at) => at < index);
     this.firstIndex = Math.min(this.firstIndex, index);
     this.lastIndex = index - 1;
     this.lastTerm = this.#terms[this.#terms.length - 1].term;
@@ -267,7 +276,7 @@ export class RaftLog implements Log {
       this.#terms.splice(0, this.#terms.indexOf(oldest));
       const later = this.#memberships.filter(({ index }) => index > base.index);
       this.#memberships = [{ index: base.index, membership: base.membership }, ...later];
-      this.configurationEntries = this.configurationEntries.filter((one) => one.index > base.index);
+      this.#keepConfiguration((at) => at > base.index);
       return;
     }
     this.#begin(base);
@@ -284,4 +293,11 @@ export class RaftLog implements Log {
       this.files.dropOldest();
     }
   }
+}
+
+function heapBytesOf(settings: readonly SettingChange[]): number {
+  return settings.reduce(
+    (bytes, [name, value = '', , origin = '']) => bytes + logEntryBytes([name, value, origin]),
+    0,
+  );
 }
