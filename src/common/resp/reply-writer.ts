@@ -224,10 +224,10 @@ export class ReplyWriter extends ReplyChunks {
   }
 
   /**
-   * Like `verbatim`, but takes the text in pieces, so that it can exceed V8's maximum string
-   * length.
+   * Like `verbatim`, but takes the text in pieces, so that it can exceed V8's maximum
+   * string length.
    */
-  verbatimOf(format: string, pieces: readonly string[]): void {
+  verbatimOf(format: string, pieces: readonly (string | Uint8Array)[]): void {
     assert(format.length === 3, 'reply: a verbatim format has three characters');
     let length = 0;
     for (const piece of pieces) length += piece.length;
@@ -239,7 +239,8 @@ export class ReplyWriter extends ReplyChunks {
     }
     for (const piece of pieces) {
       if (this.isOverflown) return;
-      this.#characters(piece);
+      if (typeof piece === 'string') this.#characters(piece);
+      else this.#copy(piece, 0, piece.length);
     }
     this.#text('');
   }

@@ -34,7 +34,7 @@ import { waitOf } from './waiting/wait.ts';
 type ClientLineEngine = Pick<Engine, 'context' | 'keyspace' | 'running'>;
 
 /** Estimated JavaScript heap size of a session with its connection and socket. */
-const sessionBytes = 4096;
+export const sessionBytes = 4096;
 
 const secondMs = 1000;
 

@@ -31,6 +31,18 @@ describe('accepting clients', () => {
     assert.deepEqual([stats.connectionsReceived, stats.connectionsRejected], [3, 1]);
   });
 
+  test('ends at 500 while the heap is full', () => {
+    const server = new TestServer();
+    const { heapUse } = server.server.engine;
+    const { limitBytes } = heapUse;
+    heapUse.limitBytes = 0;
+    const clients = Array.from({ length: 600 }, () => server.connect());
+    assert.equal(clients[499].ask('PING'), '+PONG\r\n');
+    assert.equal(clients[599].heard(), '-ERR max number of clients reached\r\n');
+    heapUse.limitBytes = limitBytes;
+    assert.equal(server.connect().ask('PING'), '+PONG\r\n');
+  });
+
   test('from other hosts needs a password, or protected mode off', () => {
     const server = new TestServer();
     const far = { kind: 'tcp', host: '10.1.2.3', port: 5 } as const;

@@ -15,7 +15,7 @@ import { redacted } from '../../common/base/redacted.ts';
 import { systemMemory } from '../../common/base/system-memory.ts';
 import type { Address, Connection, ConnectionHandler } from '../../common/platform/network.ts';
 import { replyLargeBufferBytes } from '../../common/resp/limits.ts';
-import { overflowBytes } from '../../database/engine/client-line.ts';
+import { overflowBytes, sessionBytes } from '../../database/engine/client-line.ts';
 import { quote } from '../../database/engine/config/split-args.ts';
 import type { ClientClass, OutputLimits } from '../../database/engine/config/values.ts';
 import type { Session } from '../../database/engine/session.ts';
@@ -62,6 +62,9 @@ const stalledMsMax = 5000;
 
 /** Further clients that have left while their writes wait count toward `maxclients`. */
 const departedMax = 10_000;
+
+/** This many clients are accepted even if the heap is full, so that an operator can connect. */
+const uncheckedClientsMax = 500;
 
 export class Clients {
   /** client-query-buffer-limit, in bytes. */
@@ -331,6 +334,7 @@ export class Clients {
     const { config, engine, platform } = this.#server;
     const counted = this.#counted;
     if (counted >= this.#files.acceptedMax) return true;
+    if (counted >= uncheckedClientsMax && !engine.heapUse.admits(sessionBytes)) return true;
     if (counted < this.#clientsMax) return false;
     const departed = Math.min(engine.waits.countDeparted(), departedMax);
     if (counted - departed >= this.#clientsMax) return true;

@@ -1,4 +1,5 @@
 /** The CLIENT command: connection settings, and inspecting and controlling other clients. */
+import { latin1Bytes } from '../../../common/base/bytes.ts';
 import { clientLine } from '../../engine/client-line.ts';
 import type { HandlersOf } from '../../engine/command.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
@@ -52,10 +53,11 @@ function info({ engine, reply, session }: Context): void {
 /** CLIENT LIST [ID client-id [client-id ...] | filter value [filter value ...]] */
 function list(ctx: Context): void {
   const { engine, reply } = ctx;
-  const lineOf = new Map<Session, string>();
-  const lines: string[] = [];
+  // A line takes kilobytes of heap as the concatenation of its fields, and little as bytes.
+  const lineOf = new Map<Session, Uint8Array>();
+  const lines: Uint8Array[] = [];
   for (const session of listed(ctx)) {
-    const line = lineOf.get(session) ?? `${clientLine(engine, session)}\n`;
+    const line = lineOf.get(session) ?? latin1Bytes(`${clientLine(engine, session)}\n`);
     lineOf.set(session, line);
     lines.push(line);
   }

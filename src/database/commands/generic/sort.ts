@@ -10,6 +10,7 @@
  * (3) A stored result is propagated as a value unless it is a plain numeric sort. Patterns hide
  *     expired hash fields, ALPHA depends on the locale, and a set's order decides between ties.
  */
+
 import { keySlot, patternSlot } from '../../../common/base/crc16.ts';
 import { systemMemory } from '../../../common/base/system-memory.ts';
 import { eventClasses } from '../../../storage/keyspace/events.ts';
@@ -22,12 +23,17 @@ import { encodings, typeOf, types } from '../../../storage/values/value.ts';
 import { access } from '../../engine/acl/selector.ts';
 import { requireRoom } from '../../engine/allocation-guard.ts';
 import type { Context } from '../../engine/context.ts';
+import { requireHeapForText } from '../../engine/large-requests/heap-guard.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { lengthened } from '../list/list-changes.ts';
 import { propagateValue } from '../propagate-value.ts';
 import { liveSet } from '../set/set-times.ts';
 import { scoreOf, sortElements } from './sort-order.ts';
 import { SortPattern } from './sort-pattern.ts';
+
+const uncheckedPatternsMax = 1024;
+/** The heap that a GET pattern takes, besides the estimate for its two arguments. */
+const patternBytes = 32;
 
 interface SortOptions {
   isDescending: boolean;
@@ -117,6 +123,7 @@ function parseOption(ctx: Context, i: number, options: SortOptions, mayStore: bo
     if (options.by.hasStar) checkForeignKeys(ctx, 'BY', i + 1);
   } else if (args.is(i, 'get')) {
     checkForeignKeys(ctx, 'GET', i + 1);
+    if (options.gets.length === uncheckedPatternsMax) requireHeapForText(ctx, patternBytes / 2);
     options.gets.push(new SortPattern(args, i + 1));
   } else fail(replyErrors.syntax);
   return 2;
