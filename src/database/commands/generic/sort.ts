@@ -23,7 +23,7 @@ import { encodings, typeOf, types } from '../../../storage/values/value.ts';
 import { access } from '../../engine/acl/selector.ts';
 import { requireRoom } from '../../engine/allocation-guard.ts';
 import type { Context } from '../../engine/context.ts';
-import { requireHeapForText } from '../../engine/large-requests/heap-guard.ts';
+import { requireHeapForObjects } from '../../engine/large-requests/heap-guard.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { lengthened } from '../list/list-changes.ts';
 import { propagateValue } from '../propagate-value.ts';
@@ -31,9 +31,8 @@ import { liveSet } from '../set/set-times.ts';
 import { scoreOf, sortElements } from './sort-order.ts';
 import { SortPattern } from './sort-pattern.ts';
 
-const uncheckedPatternsMax = 1024;
-/** The heap that a GET pattern takes, besides the estimate for its two arguments. */
-const patternBytes = 32;
+/** The heap that a GET pattern takes. */
+const patternBytes = 128;
 
 interface SortOptions {
   isDescending: boolean;
@@ -123,7 +122,7 @@ function parseOption(ctx: Context, i: number, options: SortOptions, mayStore: bo
     if (options.by.hasStar) checkForeignKeys(ctx, 'BY', i + 1);
   } else if (args.is(i, 'get')) {
     checkForeignKeys(ctx, 'GET', i + 1);
-    if (options.gets.length === uncheckedPatternsMax) requireHeapForText(ctx, patternBytes / 2);
+    if (options.gets.length === 0) requireHeapForObjects(ctx, args.count >> 1, patternBytes);
     options.gets.push(new SortPattern(args, i + 1));
   } else fail(replyErrors.syntax);
   return 2;

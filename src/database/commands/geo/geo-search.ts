@@ -20,11 +20,15 @@ import { types } from '../../../storage/values/value.ts';
 import { ScoreRange } from '../../../storage/values/zset/zset-range.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
+import { requireHeapForObjects } from '../../engine/large-requests/heap-guard.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { sortPartly } from '../generic/sort-partial.ts';
 import { propagateValue } from '../propagate-value.ts';
 import { store } from '../sorted-set/sorted-set-changes.ts';
 import { findMember, readPoint, replyDistance, replyPoint, unitMeters } from './geo-arguments.ts';
+
+/** The heap that a vertex of a polygon takes. */
+const cornerBytes = 160;
 
 interface Form {
   readonly isSearch: boolean;
@@ -147,11 +151,13 @@ function readBox({ args }: Context, index: number, query: Query): void {
 }
 
 /** Parses the vertex count and the vertices. Returns the number of arguments consumed. */
-function readPolygon({ args }: Context, index: number, query: Query): number {
+function readPolygon(ctx: Context, index: number, query: Query): number {
+  const { args } = ctx;
   const count = args.integer(index, 'ERR invalid number of vertices');
   if (count < 3 || count > (args.count - index - 1) / 2) {
     fail('ERR GEOSEARCH BYPOLYGON must have at least 3 vertices');
   }
+  requireHeapForObjects(ctx, count, cornerBytes);
   query.corners = Array.from({ length: count }, (_, i) => {
     const corner = new GeoPoint();
     readPoint(args, index + 1 + 2 * i, corner);

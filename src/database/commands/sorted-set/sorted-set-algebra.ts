@@ -13,10 +13,14 @@
 import type { Keyspace } from '../../../storage/keyspace/keyspace.ts';
 import { unionRecords } from '../../../storage/structures/table.ts';
 import type { Context } from '../../engine/context.ts';
+import { requireHeapForObjects } from '../../engine/large-requests/heap-guard.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { propagateValue } from '../propagate-value.ts';
 import { beginMembers, store, writeLarge } from './sorted-set-changes.ts';
 import { type Source, sourceAt, Walk } from './sorted-set-sources.ts';
+
+/** The heap that an input key takes. */
+const sourceBytes = 160;
 
 type Operation = 'union' | 'inter' | 'diff';
 type Aggregate = (sum: number, score: number) => number;
@@ -115,6 +119,7 @@ function read(
   const keys = args.integer(at);
   if (keys < 1) fail(`ERR at least 1 input key is needed for '${command.name}' command`);
   if (keys > args.count - (at + 1)) fail(replyErrors.syntax);
+  requireHeapForObjects(ctx, keys, sourceBytes);
   const sources: Source[] = [];
   for (let i = at + 1; i <= at + keys; i++) sources.push(sourceAt(ctx, i));
   const request: Request = {

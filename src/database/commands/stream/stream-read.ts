@@ -21,6 +21,7 @@ import { idAt } from '../../../storage/values/stream/stream-words.ts';
 import { rootOf, types } from '../../../storage/values/value.ts';
 import type { Args, KeptRequest } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
+import { requireHeapForObjects } from '../../engine/large-requests/heap-guard.ts';
 import { RequestBuilder } from '../../engine/large-requests/request-builder.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { countArgument, idArgument, isMarkAt } from './stream-arguments.ts';
@@ -30,6 +31,10 @@ import { EntriesReply, type EntryLimit, isLong } from './stream-reply.ts';
 import { StreamWaiter } from './stream-waiter.ts';
 
 const int64Limit = 2 ** 63;
+/** The heap that the IDs of one stream take. */
+const keyBytes = 160;
+/** More IDs than this are not kept for the next command. */
+const reusedIdsMax = 1024;
 
 /** The parsed options of the running command. Every command reuses this object. */
 const settings = {
@@ -64,8 +69,21 @@ const keyName = new Element();
  * STREAMS key [key ...] id [id ...]
  */
 export function xread(ctx: Context): void {
-  readOptions(ctx, false);
-  readIds(ctx, false);
+  read(ctx, false, serve);
+}
+
+function read(ctx: Context, isGroup: boolean, reply: (ctx: Context) => void): void {
+  readOptions(ctx, isGroup);
+  requireHeapForObjects(ctx, settings.keys, keyBytes);
+  try {
+    readIds(ctx, isGroup);
+    reply(ctx);
+  } finally {
+    if (ids.length > reusedIdsMax) ids.length = reusedIdsMax;
+  }
+}
+
+function serve(ctx: Context): void {
   const refs: number[] = [];
   const starts: Id[] = [];
   for (let i = 0; i < settings.keys; i++) {
@@ -152,9 +170,7 @@ class StreamsReply {
  * [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...]
  */
 export function xreadgroup(ctx: Context): void {
-  readOptions(ctx, true);
-  readIds(ctx, true);
-  serveGroup(ctx);
+  read(ctx, true, serveGroup);
   ctx.propagateNothing();
 }
 

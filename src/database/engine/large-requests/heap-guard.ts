@@ -51,6 +51,16 @@ export function requireHeapBytes(heap: HeapUse, bytes: number): void {
   );
 }
 
+/** Call it before creating an object of about `bytesEach` for each of `count` arguments. */
+export function requireHeapForObjects(
+  { engine, session }: Context,
+  count: number,
+  bytesEach: number,
+): void {
+  if (count > uncheckedCountMax && !session.repeats)
+    requireHeapBytes(engine.heapUse, count * bytesEach);
+}
+
 /** Call it before reading the arguments as strings. Many of the longest names fill a heap. */
 export function requireHeapForText({ args, engine, session }: Context, bytesEach = 0): void {
   const textBytes = args.end(args.count - 1) - args.start(0) + args.count * stringBytes;
