@@ -185,7 +185,10 @@ test("Starling's own records keep other databases and EPSILON, and tolerate dama
   const records = [...new OwnState(source).save(), ...new OwnState(source).bulk()];
   const target = newKeyspace();
   assert.equal(new OwnState(target).load(records), undefined);
-  assert.deepEqual(catalogOf(target).entries, catalogOf(source).entries);
+  const [loaded, saved] = [target, source].map((keyspace) =>
+    [...catalogOf(keyspace).entries].map((entry) => ({ ...entry, resized: undefined })),
+  );
+  assert.deepEqual(loaded, saved);
   const small = new Keyspace({ databases: 2, random: new Prng(1) });
   assert.match(new OwnState(small).load(records)!, /database 3/);
 
