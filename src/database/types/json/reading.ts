@@ -44,8 +44,15 @@ export function compileJsonPath(text: string): JsonPath {
  * Returns the values that `path` matches in a document. `ref` is the record of a key of type
  * `jsonTag`. Throws a `ReplyError` if the path exceeds a limit (limits.ts).
  */
-export function selectJson(values: Values, ref: number, path: JsonPath): JsonValue[] {
-  return selectAll(values.store(jsonTag).root(ref), path).map((match) => match);
+export function selectJson(
+  values: Values,
+  ref: number,
+  path: JsonPath,
+  checkCount?: (count: number) => void,
+): JsonValue[] {
+  const matches = selectAll(values.store(jsonTag).root(ref), path);
+  checkCount?.(matches.length);
+  return matches.map((match) => match);
 }
 
 /** Returns the minified JSON text of a value, in new memory. */

@@ -7,6 +7,7 @@ import type { Scorer } from './execute/scoring.ts';
 
 /** The size limit of a TEXT or TAG field, which is tokenized on the JavaScript heap. */
 export const textBytesMax = 16 * 1024 * 1024;
+export const elementsMax = 4_000_000;
 
 export type SearchSettings = Readonly<ReturnType<typeof read>>;
 
@@ -36,6 +37,8 @@ function read(config: Config, heapLimitBytes: number) {
     termsMax: termsMaxOf(heapLimitBytes),
     /** The size of all fields that an index reads from a document, except vectors. */
     documentBytesMax: Math.max(textBytesMax, Math.floor(heapLimitBytes / 8)),
+    /** The most JSON values that one path may give. */
+    elementsMax: Math.min(elementsMax, Math.floor(heapLimitBytes / 512)),
     defaultDialect: config.integer('search-default-dialect'),
     /** 0 selects the longest allowed timeout, `timeoutMsMax` in query/limits.ts. */
     timeoutMs: config.integer('search-timeout'),

@@ -153,3 +153,14 @@ test('the fields of a document share one limit on their size and one on their ta
     assert.equal(ask('FT.SEARCH i * NOCONTENT'), '1,fits');
   }
 });
+
+test('the elements of a JSON field are limited by the size of the heap', () => {
+  const { ask } = withHeap(4);
+  const document = (count: number): string => JSON.stringify({ a: Array(count).fill(1.5) });
+  ask(`JSON.SET fits $ ${document(8000)}`);
+  ask(`JSON.SET exceeds $ ${document(8500)}`);
+  for (const [index, path] of ['$.a', '$.a[*]'].entries()) {
+    ask(`FT.CREATE ${index} ON JSON SCHEMA ${path} AS a NUMERIC`);
+    assert.equal(ask(`FT.SEARCH ${index} * NOCONTENT`), '1,fits');
+  }
+});

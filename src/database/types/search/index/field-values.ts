@@ -8,6 +8,7 @@ import { foldCase } from '../text/case-folding.ts';
 import { type FieldInput, IndexingFailure, type JsonMatch } from './field-index.ts';
 
 const quotedBytesMax = 128;
+const elementBytes = 64;
 
 const tooLong = new IndexingFailure('LIMIT_OVER', `The field is longer than ${textBytesMax} bytes`);
 
@@ -22,12 +23,12 @@ function elementsOf(matches: readonly JsonMatch[]): JsonMatch[] {
   return elements.filter((element) => element !== null);
 }
 
-/** Returns the size of a field's content. A JSON value other than a string counts as a number. */
+/** Returns the heap that a field's content takes. */
 export function inputBytes(input: FieldInput): number {
   if (input.kind === 'hash') return input.bytes.length;
   let bytes = 0;
   for (const element of elementsOf(input.matches)) {
-    bytes += typeof element === 'string' ? element.length + 1 : Float64Array.BYTES_PER_ELEMENT;
+    bytes += elementBytes + (typeof element === 'string' ? element.length : 0);
   }
   return bytes;
 }

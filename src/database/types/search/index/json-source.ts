@@ -7,6 +7,7 @@ import { isStaticPath, type JsonPath } from '../../json/path.ts';
 import { compileJsonPath, type JsonValue, jsonTextOf, selectJson } from '../../json/reading.ts';
 import { jsonTag } from '../../json/tag.ts';
 import { refuse } from '../errors.ts';
+import { elementsMax } from '../settings.ts';
 import { type JsonMatch, jsonObject } from './field-index.ts';
 
 /** The cache needs a limit because queries can name any path. It is emptied when it is full. */
@@ -14,7 +15,6 @@ const cachedPathsMax = 2048;
 const cachedPathBytesMax = 256;
 /** The most deeply nested value that a field accepts is an array of vectors, which has 2 levels. */
 const depthMax = 2;
-const elementsMax = 4_000_000;
 
 /** A path is compiled for each document, when the heap may have little room. */
 const pathBytesMax = 16 * 1024;
@@ -30,6 +30,7 @@ export function pathKind(text: string): 'invalid' | 'single' | 'multiple' {
 }
 
 export class JsonSource {
+  elementsMax = elementsMax;
   readonly #keyspace: Keyspace;
   readonly #paths = new Map<string, JsonPath | undefined>();
   #elements = 0;
@@ -58,8 +59,12 @@ export class JsonSource {
       if (this.#paths.size >= cachedPathsMax) this.#paths.clear();
       if (text.length <= cachedPathBytesMax) this.#paths.set(text, path);
     }
-    return path === undefined ? [] : selectJson(this.#keyspace.values, ref, path);
+    return path === undefined ? [] : selectJson(this.#keyspace.values, ref, path, this.#check);
   }
+
+  readonly #check = (count: number): void => {
+    if (count > this.elementsMax) fail(`The field has more than ${this.elementsMax} elements`);
+  };
 
   #matchOf(value: JsonValue, depth: number): JsonMatch {
     switch (value.kind) {
@@ -74,7 +79,7 @@ export class JsonSource {
       case 'array':
         if (depth === depthMax) return jsonObject;
         this.#elements += value.count();
-        if (this.#elements > elementsMax) fail(`The field has more than ${elementsMax} elements`);
+        this.#check(this.#elements);
         return value.children().map((child) => this.#matchOf(child, depth + 1));
       default:
         return value.number();

@@ -29,6 +29,11 @@ export class KeyDocument implements StoredDocument {
     this.#cursor = new HashCursor(keyspace.arena, keyspace);
   }
 
+  /** Limits the JSON values that one path may give from now on. */
+  limitElements(count: number): void {
+    if (this.#json !== undefined) this.#json.elementsMax = count;
+  }
+
   /**
    * Selects the key to read. Returns false if the key has expired or is not of the type that the
    * index covers.

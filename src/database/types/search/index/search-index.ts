@@ -252,6 +252,7 @@ export class SearchIndex implements IndexReader {
   #add(key: string, settings: SearchSettings): boolean {
     const { documents, stores } = this;
     const document = this.#document;
+    document.limitElements(settings.elementsMax);
     const terms = new DocumentTerms(this.analyzer, settings, document.language);
     const parsed: (ParsedField | undefined)[] = [];
     for (const store of stores) {
