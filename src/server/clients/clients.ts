@@ -334,11 +334,18 @@ export class Clients {
     const { config, engine, platform } = this.#server;
     const counted = this.#counted;
     if (counted >= this.#files.acceptedMax) return true;
-    if (counted >= uncheckedClientsMax && !engine.heapUse.admits(sessionBytes)) return true;
+    if (counted >= uncheckedClientsMax && !this.#hasHeapRoom()) return true;
     if (counted < this.#clientsMax) return false;
     const departed = Math.min(engine.waits.countDeparted(), departedMax);
     if (counted - departed >= this.#clientsMax) return true;
     return counted >= (clientsMax(config, platform.host) ?? Number.POSITIVE_INFINITY);
+  }
+
+  #hasHeapRoom(): boolean {
+    const { engine, platform } = this.#server;
+    // An application's own objects can take more of a shared heap than the server may.
+    if (platform.host.sharing === 'heap' && engine.heapUse.lastRoomBytes > 0) return true;
+    return engine.heapUse.admits(sessionBytes);
   }
 
   /** The number of connections that count toward `maxclients`. */
