@@ -98,7 +98,7 @@ export const dimensions: Readonly<Record<string, Family>> = {
     fixtures: {},
     inputs: `
       FT.CREATE i$U PREFIX 1 p$U SCHEMA t TEXT
-      FT.CREATE i ON JSON SCHEMA $.a AS a TAG & JSON.SET j $ {"a":"b"} & FT.DROPINDEX i
+      FT.CREATE i ON JSON SCHEMA $.a AS a TAG & JSON.SET j $ {"a":"b"} & FLUSHALL
       FT.CREATE i SCHEMA t TEXT ; FT.ALIASADD a$U i
       FT.CREATE i SCHEMA t TEXT ; FT.ALTER i SCHEMA ADD ( f#$U TAG )
       FT.CREATE i SCHEMA t TEXT ; FT.SYNUPDATE i g$U SKIPINITIALSCAN t$U
