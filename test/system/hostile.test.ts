@@ -527,6 +527,9 @@ async function unreadReplies(scene: Scene): Promise<void> {
   subscriber.stopReading();
   writer.send(requestOf('PUBLISH', 'news', 'x'.repeat(mebibyte)).repeat(50));
   await closed(2);
+  // A PUBLISH that was still on its way would follow the reply to MONITOR.
+  writer.send(requestOf('PING'));
+  await writer.heard('+PONG\r\n');
   monitor.send('MONITOR\r\n');
   await monitor.heard('+OK\r\n');
   monitor.stopReading();
