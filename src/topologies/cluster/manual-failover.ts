@@ -105,6 +105,11 @@ export class ManualFailover {
   /** Handles MFSTART from one of our replicas. */
   requested(by: ClusterNode, link: BusLink): void {
     const cluster = this.#cluster;
+    if (cluster.slotMigrations.exports.hasGranted) {
+      const why = 'slots are being handed over to another node. Repeat CLUSTER FAILOVER';
+      cluster.log('warning', `Manual failover of replica ${by.shown} refused: ${why}.`);
+      return;
+    }
     this.reset();
     this.#untilMs = cluster.nowMs + cluster.settings.manualFailoverMs;
     this.#successor = by;

@@ -23,6 +23,8 @@
  * (4) If our config epoch rises after the grant, we stop claiming the granted slots. Otherwise the
  *     target would give the slots up because of our newer epoch, while we give them up because of
  *     the grant, and they would have no owner.
+ * (5) A grant and a manual failover of this node exclude each other. The replica would claim the
+ *     slots in a later epoch, without the writes that the target has accepted meanwhile.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ClusterNode } from '../node.ts';
@@ -87,6 +89,11 @@ export class Exports {
     const claimed = new SlotSet(Uint8Array.from(bits));
     for (const slot of outdated.flatMap(({ slots }) => slots)) claimed.delete(slot);
     return claimed.bits;
+  }
+
+  /** Whether the target may be taking slots; see (5). */
+  get hasGranted(): boolean {
+    return this.running.some(({ state }) => state === 'failover-granted');
   }
 
   get running(): SlotJob[] {
@@ -179,6 +186,10 @@ export class Exports {
     const { nowMs, slots } = cluster;
     if (nowMs > job.deadlineMs) {
       this.end(job, 'failed', 'Unpaused before failover completed');
+      return;
+    }
+    if (cluster.manual.successor !== undefined) {
+      this.end(job, 'failed', 'A manual failover of the source is in progress');
       return;
     }
     // Forget any recent import of these slots. If we had imported them from the target, our record

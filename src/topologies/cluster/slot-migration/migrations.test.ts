@@ -162,6 +162,36 @@ test('an import fails without pausing the source if the cluster stays down', () 
   assert.deepEqual([taken.state, taken.message], ['cleaning-up', 'The cluster is down']);
 });
 
+/** Handles MFSTART on the source. Any other node can stand for its replica. */
+function requestManualFailover({ lab, source, target }: Pair): void {
+  const node = source.cluster.members.get(target.cluster.myself.id);
+  assert.ok(node?.link !== undefined);
+  const { link } = node;
+  lab.input(source, () => source.cluster.manual.requested(node, link));
+}
+
+test('a source grants no slots during its manual failover', () => {
+  const migration = pair();
+  const { lab, sent, source, target, deliver } = migration;
+  lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
+  deliver(target, 'paused');
+  requestManualFailover(migration);
+  deliver(source, 'request-failover');
+  assert.equal(sent.state, 'failed');
+  assert.equal(source.cluster.manual.isRunning, true);
+});
+
+test('a source begins no manual failover until its grant has an outcome', () => {
+  const migration = granted();
+  const { lab, source, target, deliver } = migration;
+  requestManualFailover(migration);
+  assert.equal(source.cluster.manual.isRunning, false);
+  deliver(target, 'failover-granted');
+  lab.deliver();
+  requestManualFailover(migration);
+  assert.equal(source.cluster.manual.isRunning, true);
+});
+
 test('a late grant is refused, and the source keeps its slots', () => {
   const { lab, sent, source, taken, target, deliver } = granted();
   lab.run(1100);
