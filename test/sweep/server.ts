@@ -19,8 +19,8 @@ export interface ServerOptions {
 
 /** A server that is silent for this long counts as hanging. */
 const silenceMsMax = 600_000;
-const marker = 'end-of-the-step';
-const markerReply = `$${marker.length}\r\n${marker}\r\n`;
+/** Each marker differs, because SLOWLOG GET can quote earlier ones. */
+let markers = 0;
 const settings = `--bind 127.0.0.1 --enable-debug-command yes --repl-diskless-sync-delay 0
   --repl-timeout 3600 --repl-ping-replica-period 3600 --busy-reply-threshold 3600000`;
 
@@ -100,6 +100,8 @@ export class Client {
   /** Sends requests and returns the bytes of their replies. */
   async exchange(requests: readonly Buffer[]): Promise<Buffer> {
     const socket = this.#socket;
+    const marker = `end-of-the-step-${++markers}`;
+    const markerReply = `$${marker.length}\r\n${marker}\r\n`;
     socket.cork();
     for (const bytes of [...requests, ...encode(`PING ${marker}`, 0)]) socket.write(bytes);
     socket.uncork();
