@@ -6,7 +6,7 @@ const bulkType = 36;
 /** Shorter ASCII text is faster to write character by character. */
 const nativeBytesMin = 48;
 
-/** Writing the parts in place takes half the time of joining them as a string. */
+/** The parts are written in place, because V8 would first have to flatten a joined string. */
 export function encode(words: readonly unknown[]): Uint8Array {
   let size = integerLength(words.length) + 3;
   for (const word of words) {
