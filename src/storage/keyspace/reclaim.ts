@@ -51,7 +51,8 @@ export interface Deferral {
 export type Deletion = Job[];
 
 type Job =
-  | { readonly is: 'value'; readonly ref: number; readonly isCounted: boolean }
+  /** `effort` is counted down, because a partly freed value cannot be measured. */
+  | { readonly is: 'value'; readonly ref: number; readonly isCounted: boolean; effort: number }
   /** A hash table of keys, whose records are freed too, or a secondary index, whose are not. */
   | TableJob;
 
@@ -94,12 +95,13 @@ export class Reclaimer {
    */
   free(ref: number): void {
     const { values } = this.#host;
-    if (values.effort(ref) <= effortMax) {
+    const effort = values.effort(ref);
+    if (effort <= effortMax) {
       values.free(ref);
       return;
     }
     this.pendingObjects++;
-    this.#jobs.push({ is: 'value', ref, isCounted: true });
+    this.#jobs.push({ is: 'value', ref, isCounted: true, effort });
   }
 
   /** Frees a database's tables and records in slices. */
@@ -114,7 +116,7 @@ export class Reclaimer {
     const { values } = this.#host;
     const effort = values.effort(ref);
     if (effort <= effortMax || (this.deferral?.allow(effort) ?? effort) >= effort) values.free(ref);
-    else this.#defer([{ is: 'value', ref, isCounted: false }]);
+    else this.#defer([{ is: 'value', ref, isCounted: false, effort }]);
   }
 
   /** Like `freeKeys`, for a database that is not to be freed lazily. */
@@ -216,7 +218,8 @@ export class Reclaimer {
     const job = deletion?.at(-1) ?? this.#jobs[this.#first];
     if (job.is !== 'value') return this.#takeSegment(job, deletion);
     const { values } = this.#host;
-    const effort = values.effort(job.ref);
+    const { effort } = job;
+    job.effort = Math.max(1, effort - items);
     if (!values.freeSlice(job.ref, items)) return items;
     if (job.isCounted) this.#countFreed();
     this.#done(job, deletion);
@@ -230,8 +233,9 @@ export class Reclaimer {
     records.length = 0;
     job.entry = tables.takeSegment(job.root, job.entry, records);
     for (const ref of job.is === 'keys' ? records : []) {
-      if (values.effort(ref) > effortMax) {
-        (deletion ?? this.#jobs).push({ is: 'value', ref, isCounted });
+      const effort = values.effort(ref);
+      if (effort > effortMax) {
+        (deletion ?? this.#jobs).push({ is: 'value', ref, isCounted, effort });
         continue;
       }
       values.free(ref);
