@@ -20,7 +20,6 @@ import {
   pendingCount,
 } from '../../../storage/values/stream/stream-groups.ts';
 import { producerStats } from '../../../storage/values/stream/stream-producers.ts';
-import { radixNodes } from '../../../storage/values/stream/stream-radix.ts';
 import { lagOf, unknownReads } from '../../../storage/values/stream/stream-reads.ts';
 import { idAt, int64At } from '../../../storage/values/stream/stream-words.ts';
 import { rootOf, types } from '../../../storage/values/value.ts';
@@ -167,8 +166,7 @@ function replyFacts({ keyspace, reply }: Context, ref: number): void {
   const root = rootOf(arena, ref);
   integerFact(reply, 'length', values.streams.length(ref));
   integerFact(reply, 'radix-tree-keys', values.streams.nodeCount(ref));
-  const nodes = arena.i32(root, streamWords.nodes);
-  integerFact(reply, 'radix-tree-nodes', radixNodes(arena, nodes));
+  integerFact(reply, 'radix-tree-nodes', values.streams.radixNodes.count(root));
   idFact(reply, 'last-generated-id', idAt(arena, root, streamWords.lastId, id));
   idFact(reply, 'max-deleted-entry-id', idAt(arena, root, streamWords.deletedId, id));
   integerFact(reply, 'entries-added', int64At(arena, root, streamWords.entriesAdded));

@@ -6,6 +6,7 @@
  *   root   0 nodes | 1 groups | 2, 3 length (a double) | 4-7 last ID | 8-11 first ID
  *          12-15 greatest deleted ID | 16, 17 entries ever added
  *          18 IDMP state, 0 for none (stream-producers.ts)
+ *          19 radix tree nodes, minus 1 (stream-radix.ts)
  *
  * The nodes are in a B+tree keyed by ID (structures/id-tree.ts). Each node is a listpack of
  * entries, byte-for-byte the same as in Redis:
@@ -41,10 +42,11 @@ export const streamWords = {
   deletedId: 12,
   entriesAdded: 16,
   producers: 18,
+  radixNodes: 19,
 } as const;
 /** Index of the length in the root, counted in doubles. */
 export const lengthIndex = 1;
-export const streamRootBytes = 76;
+export const streamRootBytes = 80;
 
 /** Bounds for iterating over all entries. */
 export const smallestId = new Id();

@@ -69,7 +69,9 @@ export class StreamLoader {
     const entries = elements < 0 ? -1 : checkStreamNode(bytes, start);
     if (entries < 0) return 'Stream listpack integrity check failed.';
     const nodes = this.#arena.i32(this.#root, streamWords.nodes);
-    if (!this.#trees.insert(nodes, id)) return 'Listpack re-added with existing key';
+    if (this.#trees.find(nodes, id)) return 'Listpack re-added with existing key';
+    this.#streams.radixNodes.change(this.#root, id, 1);
+    this.#trees.insert(nodes, id);
     this.#trees.setWord(0, this.#listpacks.adopt(bytes, start, end));
     this.#entries += entries;
     return undefined;

@@ -6,8 +6,9 @@ import { repetitions } from '../../../common/base/extent.conformance.ts';
 import { Prng } from '../../../common/base/prng.ts';
 import { PoisonedArena } from '../../memory/testing.ts';
 import { Hasher } from '../../structures/hasher.ts';
-import { Id } from '../../structures/id.ts';
+import { Id, idBytes } from '../../structures/id.ts';
 import { IdCursor } from '../../structures/id-tree.ts';
+import { IdTrees } from '../../structures/id-tree-editor.ts';
 import { checkListpack } from '../../structures/listpack-check.ts';
 import { Tables } from '../../structures/table.ts';
 import { encodings, rootOf, types } from '../value.ts';
@@ -137,6 +138,7 @@ class Twin {
     const nodes = new IdCursor(this.arena);
     const root = rootOf(this.arena, this.ref);
     let live = 0;
+    const nodeIds: Id[] = [];
     for (let is = nodes.first(this.arena.i32(root, streamWords.nodes)); is; is = nodes.next()) {
       const bytes = this.arena.bytes(nodes.word(0));
       const start = this.arena.base(nodes.word(0));
@@ -144,9 +146,28 @@ class Twin {
       const entries = checkStreamNode(bytes, start);
       assert.ok(entries >= 0);
       live += entries;
+      nodeIds.push(nodes.readId(new Id()));
     }
+    assert.equal(streams.radixNodes.count(root), radixNodesOf(nodeIds));
     assert.equal(live, all.length);
   }
+}
+
+/** A node begins at the root, at each branch and leaf, and one byte below each branch. */
+function radixNodesOf(ids: readonly Id[]): number {
+  const children = new Map<string, Set<string>>();
+  for (const id of ids) {
+    const bytes = new Uint8Array(idBytes);
+    id.writeBytes(bytes, 0);
+    for (let depth = 0; depth < idBytes; depth++) {
+      const prefix = latin1(bytes, 0, depth);
+      children.set(prefix, (children.get(prefix) ?? new Set()).add(latin1(bytes, 0, depth + 1)));
+    }
+  }
+  const starts = [...children.values()].flatMap((all) =>
+    [...all].filter((child) => all.size > 1 || children.get(child)?.size !== 1),
+  );
+  return 1 + starts.length;
 }
 
 function randomValue(random: Prng): string {
@@ -184,5 +205,32 @@ test('a stream behaves like a sorted array of entries', () => {
     assert.equal(streams.length(ref), twin.entries.length);
     while (!twin.values.freeSlice(ref, 3));
     assert.equal(twin.arena.usedBytes, 0);
+  }
+});
+
+test('the count of radix nodes follows IDs that diverge at any byte', () => {
+  const random = new Prng(1);
+  const { arena, ref, values } = new Twin(random);
+  const { radixNodes } = values.streams;
+  const trees = new IdTrees(arena);
+  const root = rootOf(arena, ref);
+  const tree = arena.i32(root, streamWords.nodes);
+  const ids: Id[] = [];
+  for (let step = 0; step < 600; step++) {
+    if (random.below(20) < ids.length) {
+      const [id] = ids.splice(random.below(ids.length), 1);
+      trees.remove(tree, id);
+      radixNodes.change(root, id, -1);
+    } else {
+      const bytes = new Uint8Array(idBytes);
+      ids[random.below(ids.length + 1)]?.writeBytes(bytes, 0);
+      bytes[random.below(idBytes)] = [0, 1, 128, 255][random.below(4)];
+      const id = new Id().readBytes(bytes, 0);
+      if (trees.find(tree, id)) continue;
+      radixNodes.change(root, id, 1);
+      trees.insert(tree, id);
+      ids.push(id);
+    }
+    assert.equal(radixNodes.count(root), radixNodesOf(ids));
   }
 });

@@ -37,6 +37,7 @@ import {
 } from './stream-cursor.ts';
 import { StreamGroups } from './stream-groups.ts';
 import { StreamProducers } from './stream-producers.ts';
+import { RadixNodes } from './stream-radix.ts';
 import { idAt, incrementAt, setIdAt, setInt64At } from './stream-words.ts';
 
 /** Hard limit on the size of a node, regardless of the configuration. */
@@ -63,6 +64,7 @@ export class Streams {
   readonly cursor: StreamCursor;
   readonly groups: StreamGroups;
   readonly producers: StreamProducers;
+  readonly radixNodes: RadixNodes;
   readonly #arena: Arena;
   readonly #listpacks: Listpacks;
   readonly #trees: IdTrees;
@@ -86,6 +88,7 @@ export class Streams {
     this.#trees = new IdTrees(arena);
     this.groups = new StreamGroups(arena, this.#trees);
     this.producers = new StreamProducers(arena, this.#trees);
+    this.radixNodes = new RadixNodes(arena);
     this.cursor = new StreamCursor(arena);
     this.#inner = new StreamCursor(arena);
     this.#nodes = new IdCursor(arena);
@@ -168,6 +171,7 @@ export class Streams {
     let listpack = this.#openNode(nodes, length);
     let hasSameFields = true;
     if (listpack === 0) {
+      this.radixNodes.change(root, id, 1);
       assert(trees.insert(nodes, id), 'stream: IDs are unique');
       this.#nodeId.copy(id);
       this.#addFields(bytes, bounds, first, pairs);
@@ -311,8 +315,7 @@ export class Streams {
     const isFirst = id.compare(idAt(arena, root, streamWords.firstId, this.#id)) === 0;
     this.#trees.find(arena.i32(root, streamWords.nodes), this.#nodeId);
     if (integerOf(arena.bytes(listpack), arena.base(listpack) + headerBytes) === 1) {
-      arena.free(listpack);
-      this.#trees.remove(arena.i32(root, streamWords.nodes), this.#nodeId);
+      this.#removeNode(root, listpack);
     } else {
       const flagged = this.#flagDeleted(listpack, entryAt);
       this.#trees.setWord(0, this.#countDeleted(flagged, 1));
@@ -339,10 +342,16 @@ export class Streams {
     inner.readNodeId(this.#nodeId);
     const { listpack } = inner;
     const entries = integerOf(arena.bytes(listpack), arena.base(listpack) + headerBytes);
-    arena.free(listpack);
-    this.#trees.remove(arena.i32(root, streamWords.nodes), this.#nodeId);
+    this.#removeNode(root, listpack);
     arena.setF64(root, lengthIndex, arena.f64(root, lengthIndex) - entries);
     this.#findFirst(ref);
+  }
+
+  /** Removes the node whose ID is `#nodeId`. */
+  #removeNode(root: number, listpack: number): void {
+    this.#arena.free(listpack);
+    this.#trees.remove(this.#arena.i32(root, streamWords.nodes), this.#nodeId);
+    this.radixNodes.change(root, this.#nodeId, -1);
   }
 
   /** Trims from the front. Returns the number of entries removed. */
@@ -366,8 +375,7 @@ export class Streams {
         if (!plan.isRough) trimmed += this.#trimNode(root, listpack, plan);
         break;
       }
-      arena.free(listpack);
-      this.#trees.remove(nodes, this.#nodeId);
+      this.#removeNode(root, listpack);
       arena.setF64(root, lengthIndex, length - entries);
       trimmed += entries;
     }
