@@ -114,6 +114,26 @@ for (const policy of ['ACKED', 'DELREF']) {
   });
 }
 
+test('DELREF finds the only group of an entry without visiting the others', (t) => {
+  const [few, many] = [30, 300].map((groups) => {
+    const made = withGroups(groups, '$');
+    made.run('XCLAIM', 's', 'g8', 'c', 0, 4, 'FORCE');
+    const words = wordsRead(t, made, (id) => ['XDELEX', 's', 'DELREF', 'IDS', 1, id * id]);
+    assert.deepEqual(made.run('XPENDING', 's', 'g8', '-', '+', 1), []);
+    return words;
+  });
+  assert.equal(many, few);
+});
+
+test('XINFO STREAM does not visit the nodes', (t) => {
+  const [few, many] = [3, 60].map((nodes) => {
+    const made = withGroups(10, '$');
+    for (let i = 0; i < nodes; i++) made.run('XADD', 's', 100 + i, 'f', 'v'.repeat(5000));
+    return wordsRead(t, made, () => ['XINFO', 'STREAM', 's']);
+  });
+  assert.ok(many < 1.5 * few, `${few}, ${many}`);
+});
+
 test('XINFO GROUPS counts consumers without visiting them', (t) => {
   const [few, many] = [1, 200].map((consumers) => {
     const made = withGroups(10, '$');

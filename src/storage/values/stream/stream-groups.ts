@@ -183,7 +183,8 @@ export class StreamGroups {
     const list = removeBlock(arena, arena.i32(root, streamWords.groups), group);
     arena.setI32(root, streamWords.groups, list);
     const index = arena.i32(group, groupWords.referrers);
-    if (list !== 0) this.#referrers.changeAll(index, arena.i32(group, groupWords.pending), -1);
+    if (list !== 0)
+      this.#referrers.changeAll(index, arena.i32(group, groupWords.pending), group, -1);
     else while (index !== 0 && this.#referrers.freeSome(index));
     while (this.#freePart(group));
   }
@@ -224,6 +225,7 @@ export class StreamGroups {
     const count = blockCount(arena, list);
     const wanted = index === 0 ? count : this.#referrers.count(index, id);
     if (wanted === 0) return [];
+    if (wanted === 1 && index !== 0) return [this.#referrers.onlyGroup];
     const holds = (at: number) =>
       at < count && this.findPending(blockIn(arena, list, at), id) !== 0;
     let found = index === 0 ? [] : this.#holdersAt.filter(holds);
@@ -242,7 +244,8 @@ export class StreamGroups {
     if (known !== 0 || blockCount(arena, list) <= visitedGroupsMax) return known;
     const index = this.#referrers.create();
     for (let i = 0; i < blockCount(arena, list); i++) {
-      this.#referrers.changeAll(index, arena.i32(blockIn(arena, list, i), groupWords.pending), 1);
+      const group = blockIn(arena, list, i);
+      this.#referrers.changeAll(index, arena.i32(group, groupWords.pending), group, 1);
     }
     setReferrers(arena, list, index);
     return index;
@@ -287,7 +290,7 @@ export class StreamGroups {
     const id = this.#id;
     const own = arena.i32(consumer, consumerWords.pending);
     const pending = arena.i32(group, groupWords.pending);
-    this.#referrers.changeAll(arena.i32(group, groupWords.referrers), own, -1);
+    this.#referrers.changeAll(arena.i32(group, groupWords.referrers), own, group, -1);
     for (let isMore = cursor.first(own); isMore; isMore = cursor.next()) {
       this.findPending(group, cursor.readId(id));
       this.#leaveOrder(group, id);
@@ -421,7 +424,7 @@ export class StreamGroups {
     const trees = this.#trees;
     const former = trees.word(pendingWords.consumer);
     if (former !== 0) this.#leaveOrder(group, id);
-    else this.#referrers.change(arena.i32(group, groupWords.referrers), id, 1);
+    else this.#referrers.change(arena.i32(group, groupWords.referrers), id, group, 1);
     trees.setWord(pendingWords.consumer, consumer);
     this.#setDelivery(atMs, deliveries);
     this.#enterOrder(group, id, atMs);
@@ -438,7 +441,7 @@ export class StreamGroups {
     this.#leaveOrder(group, id);
     this.#trees.removeFound(arena.i32(group, groupWords.pending));
     this.#trees.remove(arena.i32(consumer, consumerWords.pending), id);
-    this.#referrers.change(arena.i32(group, groupWords.referrers), id, -1);
+    this.#referrers.change(arena.i32(group, groupWords.referrers), id, group, -1);
     return true;
   }
 

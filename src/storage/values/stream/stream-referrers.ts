@@ -4,7 +4,7 @@
  * Each group has a reference to it. The numbers below are offsets in 32-bit words.
  *
  *   index    0 counts | 1-4 floor
- *   counts   ID ──▶ 0 the number of groups in which it is pending      (an ID tree)
+ *   counts   ID ──▶ 0 the number of groups in which it is pending | 1 the XOR of their references
  *
  * (1) No group's last delivered ID is below the floor. The floor may be lower than it could be.
  */
@@ -17,6 +17,7 @@ import { smallestId } from './stream-cursor.ts';
 import { idAt, setIdAt } from './stream-words.ts';
 
 export const referrerWords = { counts: 0, floor: 1 } as const;
+export const countWords = { count: 0, groups: 1 } as const;
 const indexBytes = 20;
 
 export class Referrers {
@@ -33,35 +34,39 @@ export class Referrers {
 
   create(): number {
     const index = this.#arena.alloc(indexBytes);
-    this.#arena.setI32(index, referrerWords.counts, this.#trees.create(1));
+    this.#arena.setI32(index, referrerWords.counts, this.#trees.create(2));
     this.setFloor(index, smallestId);
     return index;
   }
 
   /** Returns the number of groups in which the ID is pending. */
   count(index: number, id: Id): number {
-    return this.#trees.find(this.#counts(index), id) ? this.#trees.word(0) : 0;
+    return this.#trees.find(this.#counts(index), id) ? this.#trees.word(countWords.count) : 0;
   }
 
-  /** Counts one group more or less for the ID. Does nothing if `index` is 0. */
-  change(index: number, id: Id, by: 1 | -1): void {
+  /** The group of the ID that `count` has just found in only one. */
+  get onlyGroup(): number {
+    return this.#trees.word(countWords.groups);
+  }
+
+  /** Adds or removes a group of the ID. Does nothing if `index` is 0. */
+  change(index: number, id: Id, group: number, by: 1 | -1): void {
     if (index === 0) return;
     const trees = this.#trees;
     const counts = this.#counts(index);
-    if (by === 1) {
-      trees.setWord(0, trees.insert(counts, id) ? 1 : trees.word(0) + 1);
-      return;
-    }
-    assert(trees.find(counts, id), 'stream: a pending entry is counted');
-    if (trees.word(0) > 1) trees.setWord(0, trees.word(0) - 1);
-    else trees.removeFound(counts);
+    const isNew = by === 1 && trees.insert(counts, id);
+    assert(by === 1 || trees.find(counts, id), 'stream: a pending entry is counted');
+    const count = isNew ? 1 : trees.word(countWords.count) + by;
+    trees.setWord(countWords.count, count);
+    trees.setWord(countWords.groups, isNew ? group : trees.word(countWords.groups) ^ group);
+    if (count === 0) trees.removeFound(counts);
   }
 
   /** Like `change`, for each ID in a tree of pending entries. */
-  changeAll(index: number, pending: number, by: 1 | -1): void {
+  changeAll(index: number, pending: number, group: number, by: 1 | -1): void {
     const cursor = this.#cursor;
     for (let isMore = index !== 0 && cursor.first(pending); isMore; isMore = cursor.next()) {
-      this.change(index, cursor.readId(this.#id), by);
+      this.change(index, cursor.readId(this.#id), group, by);
     }
   }
 

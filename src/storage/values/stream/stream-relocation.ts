@@ -16,12 +16,12 @@ import { streamWords } from './stream-cursor.ts';
 import { pendingWords } from './stream-deliveries.ts';
 import { consumerWords, groupWords, referrersOf, setReferrers } from './stream-groups.ts';
 import { memoryWords, messageWords, producerWords } from './stream-producers.ts';
-import { referrerWords } from './stream-referrers.ts';
+import { countWords, referrerWords } from './stream-referrers.ts';
 import { idAt } from './stream-words.ts';
 
 /**
- * A consumer or producer is not moved if more entries or messages than this refer to it, because
- * all of those references would have to be updated without yielding.
+ * A group, consumer or producer is not moved if more entries or messages than this refer to it,
+ * because all of those references would have to be updated without yielding.
  */
 const referrersMax = 512;
 
@@ -31,7 +31,9 @@ export function* relocateStream(mover: Relocator, root: Locator): Walk {
     return true;
   });
   const groups = mover.within(root, streamWords.groups);
-  for (const group of blocksOf(mover, groups)) yield* relocateGroup(mover, group);
+  for (const group of blocksOf(mover, groups, (block) => moveGroup(mover, block))) {
+    yield* relocateGroup(mover, group);
+  }
   const referrers = (): number => moveReferrers(mover, groups());
   yield* relocateIdTree(mover, mover.within(referrers, referrerWords.counts));
   const memory = mover.within(root, streamWords.producers);
@@ -95,6 +97,23 @@ function moveReferrers(mover: Relocator, groups: number): number {
   return moved;
 }
 
+function moveGroup(mover: Relocator, group: number): number {
+  const { arena } = mover;
+  const index = arena.i32(group, groupWords.referrers);
+  const own = arena.i32(group, groupWords.pending);
+  if (index !== 0 && idCount(arena, own) > referrersMax) return group;
+  const moved = mover.move(group);
+  if (moved === group || index === 0) return moved;
+  const ids = new IdCursor(arena);
+  const id = new Id();
+  for (let isMore = ids.first(own); isMore; isMore = ids.next()) {
+    const entry = entryOf(mover, arena.i32(index, referrerWords.counts), ids.readId(id));
+    const groups = entry.word(countWords.groups) ^ group ^ moved;
+    arena.setI32(entry.leaf, entry.wordsAt + countWords.groups, groups);
+  }
+  return moved;
+}
+
 function moveConsumer(mover: Relocator, consumer: number, pending: number): number {
   const { arena } = mover;
   const own = arena.i32(consumer, consumerWords.pending);
@@ -131,8 +150,13 @@ function moveMessage(mover: Relocator, message: number, trees: readonly number[]
 }
 
 function setEntryWord(mover: Relocator, tree: number, id: Id, word: number, value: number): void {
+  const entry = entryOf(mover, tree, id);
+  mover.arena.setI32(entry.leaf, entry.wordsAt + word, value);
+}
+
+function entryOf(mover: Relocator, tree: number, id: Id): IdCursor {
   const cursor = new IdCursor(mover.arena);
   assert(cursor.find(tree, id), 'stream: the tree has the entry that refers to a moved block');
-  mover.arena.setI32(cursor.leaf, cursor.wordsAt + word, value);
   mover.workLeft--;
+  return cursor;
 }
