@@ -11,16 +11,11 @@ export class Functions {
   /** The functions of all libraries, indexed by lowercase name. */
   readonly #functions = new Map<string, LibraryFunction>();
   heapBytes = 0;
+  /** Total size of the libraries' source code. */
+  textBytes = 0;
 
   get functionCount(): number {
     return this.#functions.size;
-  }
-
-  /** Total size of the libraries' source code. */
-  get textBytes(): number {
-    let bytes = 0;
-    for (const { code } of this.libraries.values()) bytes += code.length;
-    return bytes;
   }
 
   /** Returns how much `heapBytes` grows if these libraries replace those of the same names. */
@@ -61,11 +56,13 @@ export class Functions {
   #link(library: FunctionLibrary): void {
     this.libraries.set(library.name, library);
     this.heapBytes += library.heapBytes;
+    this.textBytes += library.code.length;
     for (const [name, found] of library.functions) this.#functions.set(asciiLower(name), found);
   }
 
-  remove({ functions, heapBytes, name }: FunctionLibrary): void {
+  remove({ code, functions, heapBytes, name }: FunctionLibrary): void {
     this.heapBytes -= heapBytes;
+    this.textBytes -= code.length;
     this.libraries.delete(name);
     for (const key of functions.keys()) this.#functions.delete(asciiLower(key));
   }
@@ -73,6 +70,7 @@ export class Functions {
   clear(): void {
     this.libraries.clear();
     this.heapBytes = 0;
+    this.textBytes = 0;
     this.#functions.clear();
   }
 
