@@ -45,6 +45,18 @@ test('ranges compare as Buffer compares them', () => {
   );
 });
 
+test('long ranges are ordered by their first difference, wherever it is', () => {
+  const a = Uint8Array.from({ length: 150 }, (_, i) => i + 1);
+  for (let at = 0; at < a.length; at++) {
+    const b = Uint8Array.of(0, ...a);
+    assert.equal(compareBytes(a, 0, at, b, 1, 1 + at), 0);
+    assert.ok(compareBytes(a, 0, at, b, 1, b.length) < 0);
+    b.fill(255, 1 + at)[1 + at] = 0;
+    assert.ok(compareBytes(a, 0, a.length, b, 1, b.length) > 0);
+    assert.ok(compareBytes(b, 1, b.length, a, 0, a.length) < 0);
+  }
+});
+
 test('a copy fills exactly its target range, short or long', () => {
   fc.assert(
     fc.property(range, fc.nat(8), ({ bytes, start, end }, at) => {

@@ -9,6 +9,8 @@ import { readNatively, writeNatively } from './native-text.ts';
 const wordBytesMin = 8;
 /** From this length on, comparing by words is faster. */
 const equalWordBytesMin = 16;
+/** The same for ordering ranges, which often differ early. */
+const comparedWordBytesMin = 128;
 
 // A weak cache of DataViews for word access. The views of the latest source and target are also
 // kept in variables, because a cache lookup costs 6 ns and most copies are between the same two
@@ -257,8 +259,31 @@ export function compareBytes(
   for (let i = 0; i < length; i++) {
     const difference = a[aStart + i] - b[bStart + i];
     if (difference !== 0) return difference;
+    if (i === equalWordBytesMin && length >= comparedWordBytesMin) {
+      i += equalBytes(
+        sourceView(a),
+        aStart + i + 1,
+        aStart + length,
+        targetView(b),
+        bStart + i + 1,
+      );
+    }
   }
   return aEnd - aStart - (bEnd - bStart);
+}
+
+/** Returns the length of the equal 32-bit words with which the ranges begin. */
+function equalBytes(
+  a: DataView,
+  aStart: number,
+  aEnd: number,
+  b: DataView,
+  bStart: number,
+): number {
+  const shift = bStart - aStart;
+  let at = aStart;
+  while (at <= aEnd - 4 && a.getInt32(at, true) === b.getInt32(at + shift, true)) at += 4;
+  return at - aStart;
 }
 
 /**

@@ -27,12 +27,11 @@ export interface Subscriptions
 export type SubscriberFilter = (session: Session, kind: SubscriptionKind) => boolean;
 
 interface Topic {
-  /** Empty for a channel, which is found by its name alone. */
-  readonly pattern: Uint8Array;
+  readonly name: string;
+  /** The bytes of a pattern's name, once a message has been matched against it. */
+  pattern: Uint8Array | undefined;
   readonly sessions: Set<Session>;
 }
-
-const noPattern = new Uint8Array(0);
 
 const words = {
   channels: { subscribed: 'subscribe', unsubscribed: 'unsubscribe', message: 'message' },
@@ -106,8 +105,8 @@ export class PubSub {
       const topic = this.#topics[kind].get(name);
       if (topic !== undefined) topic.sessions.add(session);
       else {
-        const pattern = kind === 'patterns' ? latin1Bytes(name) : noPattern;
-        this.#topics[kind].set(name, { pattern, sessions: new Set<Session>().add(session) });
+        const sessions = new Set<Session>().add(session);
+        this.#topics[kind].set(name, { name, pattern: undefined, sessions });
       }
     }
     confirm(session, kind, words[kind].subscribed, name);
@@ -173,6 +172,7 @@ export class PubSub {
     if (this.#topics.patterns.size === 0) return receivers;
     for (const patternTopic of this.#topics.patterns.values()) {
       if (patternTopic === undefined) continue;
+      patternTopic.pattern ??= latin1Bytes(patternTopic.name);
       const { pattern, sessions } = patternTopic;
       if (!globMatch(pattern, 0, pattern.length, channel, start, end, false)) continue;
       for (const session of sessions) {
