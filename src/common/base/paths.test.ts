@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { absolutePath, touchCommand } from './paths.ts';
+import { absolutePath } from './paths.ts';
 
 test('paths are resolved against a directory, also on systems with drives', () => {
   const cases = [
@@ -20,12 +20,4 @@ test('paths are resolved against a directory, also on systems with drives', () =
     ['\\\\files\\conf', 'redis.conf', '//files/conf/redis.conf'],
   ];
   for (const [directory, path, whole] of cases) assert.equal(absolutePath(directory, path), whole);
-});
-
-test('a server on Windows advises PowerShell instead of touch', () => {
-  assert.equal(touchCommand('/srv/redis', 'dump.rdb'), 'touch dump.rdb in /srv/redis');
-  assert.match(
-    touchCommand('D:\\data', 'appendonlydir/*'),
-    /PowerShell command "Get-Item appendonlydir\/\* \|.*LastWriteTime = Get-Date }" in D:\\data$/,
-  );
 });

@@ -18,13 +18,6 @@ export function absolutePath(directory: string, path: string): string {
   return below(directory.replaceAll('\\', '/').replace(/\/$/, ''), path.replaceAll('\\', '/'));
 }
 
-/** Returns the operator's command that marks files as restored. Windows has no `touch`. */
-export function touchCommand(directory: string, files: string): string {
-  if (!isWindowsPath(directory)) return `touch ${files} in ${directory}`;
-  const command = `Get-Item ${files} | ForEach-Object { $_.LastWriteTime = Get-Date }`;
-  return `the PowerShell command "${command}" in ${directory}`;
-}
-
 function below(directory: string, path: string): string {
   let base = directory;
   let rest = path;

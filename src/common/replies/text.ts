@@ -10,6 +10,7 @@
  *     command.
  */
 import { byteText, isUnicode, unicodeText } from '../base/byte-text.ts';
+import { shellWord } from '../base/shell.ts';
 import { quoteText, unquoteWord } from '../base/words.ts';
 
 export interface Piece {
@@ -127,10 +128,6 @@ export function shellCommand(
   const isPlain = args.every((arg) => arg !== '' && /^[\x20-\x7e]+$/.test(arg));
   if (isPlain) return [program, ...args.map(shellWord)].join(' ');
   return `printf '%s\\n' ${shellWord(promptCommand(args))} | ${program}`;
-}
-
-function shellWord(word: string): string {
-  return /^[\w:.@%+,/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
 /** Returns a glob pattern that matches exactly the keys with this prefix. */

@@ -12,7 +12,7 @@
  */
 
 import { assert } from '../../common/base/assert.ts';
-import { touchCommand } from '../../common/base/paths.ts';
+import { touchCommand } from '../../common/base/shell.ts';
 import { type Done, Failure, failure } from '../../common/platform/failure.ts';
 import { stalledDiskSeconds } from '../../database/persistence/aof/disk-probe.ts';
 import { isEmpty, loadedFiles, type Manifest } from '../../database/persistence/aof/manifest.ts';
@@ -222,7 +222,7 @@ export class PreviousData {
     const copy = directory.keepAof(manifest);
     const names = loadedFiles(manifest).map(({ name }) => name);
     const { path } = aof.log.directory;
-    const touch = touchCommand(directory.path, `${path}/*`);
+    const touch = touchCommand(directory.path, path, '/*');
     const outcome =
       copy instanceof Failure
         ? `Its files (${names.join(', ')}) are kept, but cannot be moved: ${copy.message}`

@@ -16,7 +16,7 @@
  * (7) If the server has run before, a destination without its backup is probably not mounted.
  */
 
-import { touchCommand } from '../../../common/base/paths.ts';
+import { touchCommand } from '../../../common/base/shell.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import { modeOf } from '../../../database/engine/config/mode.ts';
 import { loadedFiles, type Manifest } from '../../../database/persistence/aof/manifest.ts';
