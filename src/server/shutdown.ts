@@ -48,8 +48,10 @@ export class Shutdown {
   #cancelWait: (() => void) | undefined;
   /** Set while waiting for replicas to catch up. */
   #waitForReplicas: { readonly options: ShutdownOptions; readonly untilMs: number } | undefined;
-  /** Set while waiting for a replica to take over. */
-  #failover: { readonly options: ShutdownOptions; readonly untilMs: number } | undefined;
+  /** Set while waiting for a replica to take over, or before that, for the end of a handover. */
+  #failover:
+    | { readonly options: ShutdownOptions; readonly untilMs: number; readonly isRequested: boolean }
+    | undefined;
   /** One callback for each shutdown request. They are called if the shutdown fails. */
   readonly #waiting: ((error: string) => void)[] = [];
 
@@ -67,6 +69,10 @@ export class Shutdown {
     const waiting = this.#waitForReplicas ?? this.#failover;
     const { nowMs } = this.#server.engine.keyspace;
     return waiting === undefined ? undefined : Math.max(0, waiting.untilMs - nowMs);
+  }
+
+  get isFailingOver(): boolean {
+    return this.#failover !== undefined;
   }
 
   listenToSignals(): void {
@@ -143,24 +149,31 @@ export class Shutdown {
     return this.#server.cluster?.cluster.myself.isVoter === true;
   }
 
+  /** A replica that took over now would claim the slots that another node is taking. */
+  get #isHandingOver(): boolean {
+    return this.#server.cluster?.cluster.slotMigrations.exports.hasGranted === true;
+  }
+
   #failsOver(options: ShutdownOptions): boolean {
     const { config, engine } = this.#server;
     // Do not fail over during a script, which could write after the failover request.
     if (options.failover !== true || !this.#hasSlots || engine.gates.busy !== undefined)
       return false;
-    if (!requestFailover(this.#server)) return false;
+    const isRequested = !this.#isHandingOver;
+    if (isRequested && !requestFailover(this.#server)) return false;
     engine.beginPause('shutdown', 'write', Number.MAX_SAFE_INTEGER);
     const untilMs = engine.keyspace.nowMs + config.integer('cluster-manual-failover-timeout');
-    this.#failover = { options, untilMs };
+    this.#failover = { options, untilMs, isRequested };
     return true;
   }
 
   #checkFailover(): void {
     const { engine, log } = this.#server;
     if (this.#failover === undefined) return;
-    const { options, untilMs } = this.#failover;
+    const { isRequested, options, untilMs } = this.#failover;
     const { nowMs } = engine.keyspace;
-    if (this.#hasSlots && nowMs < untilMs) return;
+    const isReady = !isRequested && !this.#isHandingOver;
+    if (isReady ? this.#failsOver(options) : this.#hasSlots && nowMs < untilMs) return;
     this.#failover = undefined;
     if (this.#hasSlots) log.write('warning', 'No replica took over before the shutdown.');
     if (!this.#isSafe(options)) {

@@ -71,6 +71,10 @@ export class ServerDataState implements DataState {
     return true;
   }
 
+  get isLeaving(): boolean {
+    return this.#server.shutdown.isFailingOver;
+  }
+
   get keyCount(): number {
     return this.#databases.reduce((sum, { size }) => sum + size, 0);
   }

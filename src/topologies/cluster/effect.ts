@@ -104,6 +104,8 @@ export interface DataState {
    * replication stream.
    */
   readonly replicasKnowMigrations: boolean;
+  /** True while a shutdown waits for a replica to take over. */
+  readonly isLeaving: boolean;
   readonly keyCount: number;
   /** Replication offset applied so far. */
   readonly offset: number;

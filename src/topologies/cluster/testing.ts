@@ -139,6 +139,7 @@ export class Lab {
       isLoading: false,
       isPrimaryRolledBack: false,
       replicasKnowMigrations: true,
+      isLeaving: false,
       get isReplicating() {
         return node.follows !== '';
       },

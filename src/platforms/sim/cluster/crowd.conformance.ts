@@ -300,6 +300,7 @@ function dataStateOf(crowd: Crowd, index: number): DataState {
   return {
     isLoading: false,
     replicasKnowMigrations: true,
+    isLeaving: false,
     keyCount: 0,
     isLinkUp: true,
     isStalled: false,

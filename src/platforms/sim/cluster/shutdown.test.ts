@@ -1,6 +1,7 @@
 /** SHUTDOWN FAILOVER, SHUTDOWN SAFE and the same options for signals. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { SlotJob } from '../../../topologies/cluster/slot-migration/job.ts';
 import { startServer } from '../server.ts';
 import { SimServer } from '../testing.ts';
 import { firstShardKey, isPrimary, TestCluster } from './testing.ts';
@@ -81,4 +82,38 @@ test('a replica outside the cluster ignores the request to take over', () => {
   assert.ok(isPrimary(replica));
   assert.ok(lines.some((line) => line.includes('Finished with success')));
   assert.ok(!lines.some((line) => line.includes('Replication stopped')));
+});
+
+/** Starts to move slots, including that of `firstShardKey`, and runs until this state. */
+function migrateUntil(cluster: TestCluster, state: string): SlotJob {
+  const [source, target] = cluster.members;
+  const order = ['SLOTSRANGE', 3000, 3999, 'NODE', cluster.ask(target, 'CLUSTER', 'MYID')];
+  assert.equal(cluster.ask(source, 'CLUSTER', 'MIGRATESLOTS', ...order), 'OK');
+  const [job] = source.cluster?.slotMigrations.jobs ?? [];
+  cluster.until(() => job.state === state);
+  return job;
+}
+
+test('a failover at shutdown begins when the handover of a slot has ended', () => {
+  const cluster = new TestCluster(1, 0, ['--shutdown-on-sigterm', 'failover']);
+  const [source, target, , replica] = cluster.members;
+  const job = migrateUntil(cluster, 'failover-granted');
+  target.machine.pause();
+  source.machine.signal('SIGTERM');
+  cluster.advance(300);
+  assert.ok(!source.machine.lines.some((line) => line.includes('Perform auto failover')));
+  target.machine.resume();
+  assert.ok(cluster.until(() => !source.machine.isRunning) < 1000);
+  assert.equal(job.state, 'success');
+  assert.ok(isPrimary(replica));
+  assert.equal(cluster.ask(target, 'SET', firstShardKey, 'v'), 'OK');
+});
+
+test('a primary that waits for its successor grants no slots', () => {
+  const cluster = new TestCluster(1, 0, ['--shutdown-on-sigterm', 'failover']);
+  const [source, , , replica] = cluster.members;
+  replica.machine.pause();
+  source.machine.signal('SIGTERM');
+  cluster.advance(200);
+  assert.match(migrateUntil(cluster, 'failed').message, /manual failover of the source/);
 });

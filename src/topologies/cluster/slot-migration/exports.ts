@@ -24,7 +24,8 @@
  *     target would give the slots up because of our newer epoch, while we give them up because of
  *     the grant, and they would have no owner.
  * (5) A grant and a manual failover of this node exclude each other. The replica would claim the
- *     slots in a later epoch, without the writes that the target has accepted meanwhile.
+ *     slots in a later epoch, without the writes that the target has accepted meanwhile. At a
+ *     shutdown, a Valkey replica takes over without MFSTART, so the shutdown itself counts.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ClusterNode } from '../node.ts';
@@ -188,7 +189,7 @@ export class Exports {
       this.end(job, 'failed', 'Unpaused before failover completed');
       return;
     }
-    if (cluster.manual.successor !== undefined) {
+    if (cluster.manual.successor !== undefined || cluster.dataState.isLeaving) {
       this.end(job, 'failed', 'A manual failover of the source is in progress');
       return;
     }
