@@ -21,7 +21,7 @@ export interface TestGroup extends Selection {
   readonly repeats?: true;
   /** Whether two files may run at once. The others have deadlines or keep both cores busy. */
   readonly isParallel?: true;
-  /** Whether the tests only compute. CI runs them at idle priority, so they have no timeout. */
+  /** Whether the files have no timeout, because they are very long or run at idle priority. */
   readonly hasNoDeadlines?: true;
   /** The directory of a package with libraries that only this group needs. */
   readonly libraries?: string;
@@ -112,7 +112,12 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     paths: ['test/frameworks'],
     libraries: 'test/frameworks',
   },
-  sweep: { about: 'The heap sweep, and a sample of the command sweep', paths: ['test/sweep'] },
+  sweep: {
+    about: 'The heap sweep, and a sample of the command sweep',
+    paths: ['test/sweep'],
+    isParallel: true,
+    hasNoDeadlines: true,
+  },
   emulation: { about: 'The rules of macOS and Windows, on Linux', paths: ['test/emulation'] },
   windows: { about: 'Windows, in Wine', paths: ['test/windows'] },
   // Real processes for a fixed time on the wall clock, so it belongs to `.ci/long`.
