@@ -23,6 +23,8 @@ const sampleShare = 0.02;
 /** A command that allocates less than this in total cannot fill the heap. */
 const harmlessBytes = 50_000_000;
 const dosesMax = 16;
+/** A repeated command such as SUNIONSTORE would otherwise fill the machine with copies. */
+const dataLimit = '2gb';
 const connectionsMax = 16_000;
 const connectionsAtOnce = 200;
 /** These would block with another key, or contact another server. */
@@ -59,7 +61,7 @@ export class Filler {
     let done = 0;
     const reach = async (at: number): Promise<void> => {
       if (this.#servers.length === 0) {
-        await this.#start(family);
+        await this.#start(family, isMarked ? '0' : dataLimit);
         done = 0;
       }
       for (; done < at; done++) await this.#prepare(steps[done]);
@@ -98,10 +100,11 @@ export class Filler {
     return logged.join('\n').trim();
   }
 
-  async #start({ mode }: Family): Promise<void> {
+  async #start({ mode }: Family, maxmemory: string): Promise<void> {
+    const args = ['--maxclients', `${2 * connectionsMax}`, '--maxmemory', maxmemory];
     this.#servers =
       mode === undefined
-        ? [await Server.start(this.#options, ['--maxclients', `${2 * connectionsMax}`])]
+        ? [await Server.start(this.#options, args)]
         : await modes[mode](this.#options);
   }
 
