@@ -71,8 +71,8 @@ export class Shutdown {
     return waiting === undefined ? undefined : Math.max(0, waiting.untilMs - nowMs);
   }
 
-  get isFailingOver(): boolean {
-    return this.#failover !== undefined;
+  get isInProgress(): boolean {
+    return this.#isInProgress;
   }
 
   listenToSignals(): void {

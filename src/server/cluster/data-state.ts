@@ -72,7 +72,7 @@ export class ServerDataState implements DataState {
   }
 
   get isLeaving(): boolean {
-    return this.#server.shutdown.isFailingOver;
+    return this.#server.shutdown.isInProgress;
   }
 
   get keyCount(): number {

@@ -104,7 +104,7 @@ export interface DataState {
    * replication stream.
    */
   readonly replicasKnowMigrations: boolean;
-  /** True while a shutdown waits for a replica to take over. */
+  /** True during a shutdown, in which a replica may have been asked to take over. */
   readonly isLeaving: boolean;
   readonly keyCount: number;
   /** Replication offset applied so far. */

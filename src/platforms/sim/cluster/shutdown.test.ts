@@ -109,11 +109,13 @@ test('a failover at shutdown begins when the handover of a slot has ended', () =
   assert.equal(cluster.ask(target, 'SET', firstShardKey, 'v'), 'OK');
 });
 
-test('a primary that waits for its successor grants no slots', () => {
-  const cluster = new TestCluster(1, 0, ['--shutdown-on-sigterm', 'failover']);
-  const [source, , , replica] = cluster.members;
-  replica.machine.pause();
-  source.machine.signal('SIGTERM');
-  cluster.advance(200);
-  assert.match(migrateUntil(cluster, 'failed').message, /manual failover of the source/);
-});
+for (const waitedMs of [200, 5500]) {
+  test(`a primary that has waited ${waitedMs} ms for its successor grants no slots`, () => {
+    const cluster = new TestCluster(1, 0, ['--shutdown-on-sigterm', 'failover']);
+    const [source, , , replica] = cluster.members;
+    replica.machine.pause();
+    source.machine.signal('SIGTERM');
+    cluster.advance(waitedMs);
+    assert.equal(migrateUntil(cluster, 'failed').message, 'The source is shutting down');
+  });
+}

@@ -189,7 +189,11 @@ export class Exports {
       this.end(job, 'failed', 'Unpaused before failover completed');
       return;
     }
-    if (cluster.manual.successor !== undefined || cluster.dataState.isLeaving) {
+    if (cluster.dataState.isLeaving) {
+      this.end(job, 'failed', 'The source is shutting down');
+      return;
+    }
+    if (cluster.manual.successor !== undefined) {
       this.end(job, 'failed', 'A manual failover of the source is in progress');
       return;
     }
