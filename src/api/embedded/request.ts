@@ -6,14 +6,23 @@ const bulkType = 36;
 /** Shorter ASCII text is faster to write character by character. */
 const nativeBytesMin = 48;
 
-/** The parts are written in place, because V8 would first have to flatten a joined string. */
 export function encode(words: readonly unknown[]): Uint8Array {
+  const bytes = Buffer.allocUnsafe(requestSize(words));
+  writeRequest(words, bytes);
+  return bytes;
+}
+
+export function requestSize(words: readonly unknown[]): number {
   let size = integerLength(words.length) + 3;
   for (const word of words) {
     const length = lengthOf(word);
     size += integerLength(length) + length + 5;
   }
-  const bytes = Buffer.allocUnsafe(size);
+  return size;
+}
+
+/** The parts are written in place, because V8 would first have to flatten a joined string. */
+export function writeRequest(words: readonly unknown[], bytes: Buffer): void {
   let at = writeHeader(arrayType, words.length, bytes, 0);
   for (const word of words) {
     const length = lengthOf(word);
@@ -23,15 +32,20 @@ export function encode(words: readonly unknown[]): Uint8Array {
     else bytes.set(new Uint8Array(word.buffer, word.byteOffset, length), at);
     at = endLine(bytes, at + length);
   }
-  return bytes;
 }
 
 function lengthOf(word: unknown): number {
-  if (typeof word === 'string') return Buffer.byteLength(word);
+  if (typeof word === 'string') return isShortAscii(word) ? word.length : Buffer.byteLength(word);
   if (typeof word === 'number' || typeof word === 'bigint') return String(word).length;
   if (ArrayBuffer.isView(word)) return word.byteLength;
   const type = word === null ? 'null' : typeof word;
   throw new TypeError(`The arguments of call must be strings, numbers or bytes, got ${type}`);
+}
+
+function isShortAscii(text: string): boolean {
+  if (text.length >= nativeBytesMin) return false;
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return false;
+  return true;
 }
 
 function writeText(text: string, length: number, bytes: Buffer, at: number): void {

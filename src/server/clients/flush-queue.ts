@@ -11,7 +11,7 @@ type QueueSlots = (ClientConnection | undefined)[];
 
 export class FlushQueue {
   #waiting: QueueSlots = [];
-  #spare: QueueSlots = [];
+  #spare: QueueSlots | undefined;
   #count = 0;
 
   get length(): number {
@@ -31,10 +31,10 @@ export class FlushQueue {
   drain(take: (connection: ClientConnection) => void): void {
     const leaving = this.#waiting;
     const count = this.#count;
-    this.#waiting = this.#spare;
+    this.#waiting = this.#spare ?? [];
     // `take` might call `drain` again. That nested call needs a spare array other than `#waiting`,
     // which is being filled.
-    this.#spare = [];
+    this.#spare = undefined;
     this.#count = 0;
     for (let i = 0; i < count; i++) {
       const connection = leaving[i] as ClientConnection;
