@@ -3,11 +3,15 @@
  * Besides its name, a block holds 32-bit words. The *owner*, which is the code that uses the list,
  * defines their meaning.
  *
- *   list    word 0 count, then the block references
+ *   list    word 0 count, then tiers
+ *   tier    word 0 the slot of its first block, then a ring of 256 slots for block references
  *   block   word 0 name length, then the owner's words, then the name (at `nameAt`)
  *
  * (1) The reference 0 represents an empty list. A list may move when it grows or shrinks, so the
  *     caller must store the returned reference.
+ * (2) All tiers but the last are full. An insertion or removal shifts references in one tier, and
+ *     only rotates the later ones.
+ * (3) The first tier never rotates, so a short list needs only the slots that it uses.
  */
 import { compareBytes } from '../../common/base/bytes.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -18,13 +22,26 @@ const nameWords = 11;
 /** Byte offset of the name in a block. */
 const nameAt = 4 * nameWords;
 const lengthWord = 0;
+const tierBits = 8;
+const tierSlots = 1 << tierBits;
+const slotMask = tierSlots - 1;
 
 export function blockCount(view: View, list: number): number {
   return list === 0 ? 0 : view.i32(list, 0);
 }
 
 export function blockIn(view: View, list: number, index: number): number {
-  return view.i32(list, 1 + index);
+  return view.i32(list, wordOf(view, list, index));
+}
+
+/** Returns the word of the list that holds the reference with this index. */
+export function wordOf(view: View, list: number, index: number): number {
+  const head = headOf(index >>> tierBits);
+  return head + 1 + ((view.i32(list, head) + index) & slotMask);
+}
+
+function headOf(tier: number): number {
+  return 1 + tier * (1 + tierSlots);
 }
 
 /**
@@ -141,31 +158,80 @@ export function copyBlockOf(arena: Arena, block: number): number {
 }
 
 /** Inserts a block in name order. Returns the list, which may have moved. */
-export function addBlock(arena: Arena, list: number, block: number): number {
-  const count = blockCount(arena, list);
-  const place = placeOf(arena, list, block);
-  const needed = 4 * (count + 2);
-  let grown = list;
-  if (list === 0) grown = arena.alloc(needed);
-  else if (arena.sizeOf(list) < needed) grown = arena.resize(list, needed - 4, 2 * needed);
-  arena.move(grown, 4 * (place + 2), 4 * (place + 1), 4 * (count - place));
-  arena.setI32(grown, 1 + place, block);
-  arena.setI32(grown, 0, count + 1);
-  return grown;
+export function addBlock(arena: Arena, old: number, block: number): number {
+  const count = blockCount(arena, old);
+  const place = placeOf(arena, old, block);
+  const needed = bytesFor(count + 1);
+  let list = old;
+  if (old === 0) list = arena.alloc(needed);
+  else if (arena.sizeOf(old) < needed) list = arena.resize(old, arena.sizeOf(old), 2 * needed);
+  const lastTier = count >>> tierBits;
+  if ((count & slotMask) === 0) arena.setI32(list, headOf(lastTier), 0);
+  arena.setI32(list, 0, count + 1);
+  // The slot that becomes vacant in each tier is that of its last reference.
+  const tier = place >>> tierBits;
+  const vacant = wordOf(arena, list, Math.min(count, place | slotMask));
+  let carried = tier < lastTier ? arena.i32(list, vacant) : 0;
+  const word = wordOf(arena, list, place);
+  if (word <= vacant) shift(arena, list, word, vacant, 1);
+  else {
+    const head = headOf(tier);
+    shift(arena, list, head + 1, vacant, 1);
+    arena.setI32(list, head + 1, arena.i32(list, head + tierSlots));
+    shift(arena, list, word, head + tierSlots, 1);
+  }
+  arena.setI32(list, word, block);
+  for (let head = headOf(tier + 1); head <= headOf(lastTier); head += 1 + tierSlots) {
+    const first = (arena.i32(list, head) - 1) & slotMask;
+    const leaving = arena.i32(list, head + 1 + first);
+    arena.setI32(list, head, first);
+    arena.setI32(list, head + 1 + first, carried);
+    carried = leaving;
+  }
+  return list;
 }
 
 /** Removes a block, which the caller then owns. Returns the list, which may have moved. */
 export function removeBlock(arena: Arena, list: number, block: number): number {
-  const count = blockCount(arena, list);
-  if (count === 1) {
+  const count = blockCount(arena, list) - 1;
+  if (count === 0) {
     arena.free(list);
     return 0;
   }
   let place = placeOf(arena, list, block);
   while (blockIn(arena, list, place) !== block) place++;
-  arena.move(list, 4 * (place + 1), 4 * (place + 2), 4 * (count - place - 1));
-  arena.setI32(list, 0, count - 1);
-  return 4 * arena.sizeFor(4 * count) <= arena.sizeOf(list)
-    ? arena.resize(list, 4 * count, 4 * count)
+  const tier = place >>> tierBits;
+  let carried = 0;
+  for (let head = headOf(count >>> tierBits); head > headOf(tier); head -= 1 + tierSlots) {
+    const first = arena.i32(list, head);
+    const leaving = arena.i32(list, head + 1 + first);
+    arena.setI32(list, head + 1 + first, carried);
+    arena.setI32(list, head, (first + 1) & slotMask);
+    carried = leaving;
+  }
+  const word = wordOf(arena, list, place);
+  const last = wordOf(arena, list, Math.min(count, place | slotMask));
+  if (word <= last) shift(arena, list, word + 1, last + 1, -1);
+  else {
+    const head = headOf(tier);
+    shift(arena, list, word + 1, head + 1 + tierSlots, -1);
+    arena.setI32(list, head + tierSlots, arena.i32(list, head + 1));
+    shift(arena, list, head + 2, last + 1, -1);
+  }
+  arena.setI32(list, last, carried);
+  arena.setI32(list, 0, count);
+  const needed = bytesFor(count);
+  return 4 * arena.sizeFor(needed) <= arena.sizeOf(list)
+    ? arena.resize(list, needed, needed)
     : list;
+}
+
+/** Returns the size that a list needs for `count` blocks; see (3). */
+function bytesFor(count: number): number {
+  return 4 * (count <= tierSlots ? 2 + count : headOf(Math.ceil(count / tierSlots)));
+}
+
+/** Moves the words [from, to) of the list by one. */
+function shift(arena: Arena, list: number, from: number, to: number, by: 1 | -1): void {
+  arena.move(list, 4 * (from + by), 4 * from, 4 * (to - from));
 }

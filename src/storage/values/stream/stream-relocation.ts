@@ -11,7 +11,7 @@ import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
 import { Id } from '../../structures/id.ts';
 import { IdCursor, count as idCount } from '../../structures/id-tree.ts';
 import { relocateIdTree } from '../../structures/relocation.ts';
-import { blockCount, blockIn } from '../named-blocks.ts';
+import { blockCount, blockIn, wordOf } from '../named-blocks.ts';
 import { streamWords } from './stream-cursor.ts';
 import { pendingWords } from './stream-deliveries.ts';
 import { consumerWords, groupWords, referrersOf, setReferrers } from './stream-groups.ts';
@@ -84,7 +84,7 @@ function* blocksOf(
       const holder = list();
       if (index >= blockCount(arena, holder)) return 0;
       const moved = move(blockIn(arena, holder, index));
-      arena.setI32(holder, 1 + index, moved);
+      arena.setI32(holder, wordOf(arena, holder, index), moved);
       return moved;
     };
   }
