@@ -13,7 +13,6 @@
  *     them, and (1) applies to the whole.
  * (6) On a shared connection, no command changes what another caller's commands do. MULTI and WATCH
  *     are refused, and SELECT and AUTH are accepted only before the first other command.
- * (7) On an idle connection to an inline server, a read may end at once (`quick-read.ts`).
  */
 
 import type { EventEmitter } from 'node:events';
@@ -24,14 +23,12 @@ import { ReplyParser } from '../../common/resp/reply-parser.ts';
 import { starlingVersion } from '../../database/engine/version.ts';
 import { clearTimeout, setTimeout } from '../../platforms/node/timers.ts';
 import { callsLibrary } from './messages.ts';
-import { bulkStart, notSent, type Outcome, sent } from './quick-read.ts';
 import { encode } from './request.ts';
 
 /** A `net.Socket` or an `InProcessSocket`. */
 export interface Stream extends EventEmitter {
   readonly destroyed: boolean;
   write(data: Uint8Array): boolean;
-  readQuickly?(words: readonly unknown[], isBinary: boolean): Outcome;
   unref(): unknown;
   destroy(): unknown;
 }
@@ -98,6 +95,9 @@ const drainMsMax = 10_000;
 /** The start of a request that holds its command and options. */
 const headBytes = 65_536;
 
+const dollar = 36;
+const zero = 48;
+
 export class Calls {
   /** True if unrelated callers use the connection; see (6). */
   isShared = false;
@@ -142,21 +142,6 @@ export class Calls {
   }
 
   call(words: readonly unknown[], isBinary: boolean): Promise<unknown> {
-    const isIdle = this.#first === undefined && this.#state === 'ready' && !this.#isInTransaction;
-    if (!isIdle || this.#stream?.readQuickly === undefined)
-      return this.#call(words, isBinary, false);
-    try {
-      const outcome = this.#stream.readQuickly(words, isBinary);
-      if (outcome === notSent || outcome === sent)
-        return this.#call(words, isBinary, outcome === sent);
-      this.#isUsed = true;
-      return Promise.resolve(outcome);
-    } catch (error) {
-      return Promise.reject(error);
-    }
-  }
-
-  #call(words: readonly unknown[], isBinary: boolean, isSent: boolean): Promise<unknown> {
     return new Promise((resolve, reject) => {
       if (this.#closed !== undefined) throw this.#closed;
       const [name] = words;
@@ -176,8 +161,7 @@ export class Calls {
       };
       if (isSpecial) this.#follow(name.toLowerCase(), words, pending);
       else this.#isUsed = true;
-      if (isSent) this.#expect(pending);
-      else this.#send(pending);
+      this.#send(pending);
     });
   }
 
@@ -328,16 +312,12 @@ export class Calls {
     };
   }
 
-  #expect(pending: Pending): void {
+  #send(pending: Pending): void {
     if (this.#last === undefined) {
       this.#first = pending;
       this.#hold.ref();
     } else this.#last.next = pending;
     this.#last = pending;
-  }
-
-  #send(pending: Pending): void {
-    this.#expect(pending);
     if (this.#state === 'ready') this.#stream?.write(pending.request);
     else if (this.#state === 'none') this.#open();
   }
@@ -422,7 +402,7 @@ export class Calls {
     });
     stream.on('data', (bytes: Buffer) => {
       const isText = this.#first?.isBinary === false && this.#first.queued === 0;
-      const start = parser.isIdle && isText ? bulkStart(bytes, 0, bytes.length) : -1;
+      const start = parser.isIdle && isText ? bulkStart(bytes) : -1;
       if (start >= 0) {
         this.#next()?.resolve(bytes.toString('utf8', start, bytes.length - 2));
         return;
@@ -501,6 +481,18 @@ function checkedCommands(commands: unknown): readonly (readonly unknown[])[] {
     }
   }
   return commands;
+}
+
+/**
+ * Returns where the text starts if `bytes` is exactly one bulk string, and otherwise -1. Decoding
+ * such a reply in place makes GET a third faster.
+ */
+function bulkStart(bytes: Buffer): number {
+  if (bytes[0] !== dollar) return -1;
+  let length = 0;
+  let at = 1;
+  for (; bytes[at] >= zero && bytes[at] <= zero + 9; at++) length = 10 * length + bytes[at] - zero;
+  return at > 1 && at + 4 + length === bytes.length ? at + 2 : -1;
 }
 
 /** The connection speaks RESP2, which has only these types. */

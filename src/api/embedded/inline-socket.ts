@@ -11,14 +11,12 @@ import { StringDecoder } from 'node:string_decoder';
 import { delayMsMax } from '../../common/platform/clock.ts';
 import { InProcessSocket } from '../../host/in-process/socket.ts';
 import { clearTimeout, setImmediate, setTimeout } from '../../platforms/node/timers.ts';
-import { notSent, type Outcome, type QuickReads } from './quick-read.ts';
 
 export class InlineSocket extends InProcessSocket {
   /** While the process exits, a listener that throws would change the exit code. */
   static isMuted = false;
   readonly pipe = Stream.prototype.pipe;
   readonly #hold = setTimeout(() => {}, delayMsMax);
-  quickReads: QuickReads | undefined;
   #isPaused = false;
   #decoder: StringDecoder | undefined;
 
@@ -35,12 +33,6 @@ export class InlineSocket extends InProcessSocket {
     const isEncoded = typeof encoding === 'string' && typeof data === 'string';
     if (typeof done === 'function') queueMicrotask(() => done());
     return super.write(isEncoded ? Buffer.from(data, encoding as BufferEncoding) : data);
-  }
-
-  readQuickly(words: readonly unknown[], isBinary: boolean): Outcome {
-    const { connection, quickReads } = this;
-    if (connection === undefined || quickReads === undefined) return notSent;
-    return quickReads.run(connection, words, isBinary);
   }
 
   override end(data?: unknown): this {

@@ -6,23 +6,14 @@ const bulkType = 36;
 /** Shorter ASCII text is faster to write character by character. */
 const nativeBytesMin = 48;
 
+/** The parts are written in place, because V8 would first have to flatten a joined string. */
 export function encode(words: readonly unknown[]): Uint8Array {
-  const bytes = Buffer.allocUnsafe(requestSize(words));
-  writeRequest(words, bytes);
-  return bytes;
-}
-
-export function requestSize(words: readonly unknown[]): number {
   let size = integerLength(words.length) + 3;
   for (const word of words) {
     const length = lengthOf(word);
     size += integerLength(length) + length + 5;
   }
-  return size;
-}
-
-/** The parts are written in place, because V8 would first have to flatten a joined string. */
-export function writeRequest(words: readonly unknown[], bytes: Buffer): void {
+  const bytes = Buffer.allocUnsafe(size);
   let at = writeHeader(arrayType, words.length, bytes, 0);
   for (const word of words) {
     const length = lengthOf(word);
@@ -32,6 +23,7 @@ export function writeRequest(words: readonly unknown[], bytes: Buffer): void {
     else bytes.set(new Uint8Array(word.buffer, word.byteOffset, length), at);
     at = endLine(bytes, at + length);
   }
+  return bytes;
 }
 
 function lengthOf(word: unknown): number {

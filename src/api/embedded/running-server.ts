@@ -16,7 +16,6 @@ import {
   type ThreadStart,
 } from './messages.ts';
 import { loadProgram, startThread } from './program-code.ts';
-import { QuickReads } from './quick-read.ts';
 
 export interface RunningServer {
   /** Resolves when the server has stopped, with the reason if it has failed. */
@@ -83,7 +82,6 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
   };
   const queue = new RunQueue(nextIteration, () => server.latestUs > turnEndUs, enter);
   const network = new InProcessNetwork(queue.soon, enter);
-  const quickReads = new QuickReads(queue, (command) => server.mayRunNow(command));
   const path = start.address;
   let end: (why: string | undefined) => void = () => {};
   const exited = new Promise<string | undefined>((resolve) => {
@@ -114,11 +112,8 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
       });
     },
     replaceHandlers: (modules) => server.replaceHandlers(modules),
-    connect(when) {
-      const socket = new InlineSocket(network, { path }, { after: backgroundTimer, start: when });
-      socket.quickReads = quickReads;
-      return keepContext(socket);
-    },
+    connect: (when) =>
+      keepContext(new InlineSocket(network, { path }, { after: backgroundTimer, start: when })),
   };
 }
 

@@ -5,8 +5,7 @@
  *   write ──▶ unsent ranges ──▶ the peer's inbox ──▶ soon ──▶ the peer's handler
  *
  * (1) An inbox holds at most `windowBytes`. The rest of a write stays in the writer's buffer.
- * (2) Every callback of the handler comes from `#step`, which only `soon` calls, from `deliver`, or
- *     from the peer's `handOver`.
+ * (2) Every callback of the handler comes from `#step`, which only `soon` calls, or from `deliver`.
  */
 import { failureTexts } from '../../common/platform/failure.ts';
 import type { Address, Connection, ConnectionHandler } from '../../common/platform/network.ts';
@@ -17,8 +16,6 @@ const loopBytesMax = 96;
 const noBytes = new Uint8Array(0);
 const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} };
 
-/** Returns true if it has consumed bytes[start, end). It keeps no reference to them. */
-export type Reader = (bytes: Uint8Array, start: number, end: number) => boolean;
 export type Soon = (run: () => void) => void;
 
 export class InProcessConnection implements Connection {
@@ -29,8 +26,6 @@ export class InProcessConnection implements Connection {
   pendingBytes = 0;
   /** If set, it provides a new inbox for each delivery, which the handler may keep. */
   allocate: ((length: number) => Uint8Array) | undefined;
-  /** If set, it is offered the peer's next write before the inbox, and is then cleared. */
-  reader: Reader | undefined;
   readonly #soon: Soon;
   readonly #peer: InProcessConnection;
   #inbox: Uint8Array = noBytes;
@@ -97,20 +92,6 @@ export class InProcessConnection implements Connection {
     if (this.#inboxEnd > 0 && !this.#isPaused) this.#receive();
   }
 
-  /** True if both ends are open and reading, and no data is on its way. */
-  get isClear(): boolean {
-    return this.#isWaiting && this.#peer.#isWaiting;
-  }
-
-  get #isWaiting(): boolean {
-    return !this.#isShut && !this.#isPaused && this.#inboxEnd === 0 && this.pendingBytes === 0;
-  }
-
-  /** Passes bytes[0, end) to the peer's handler at once. The connection must be clear. */
-  handOver(bytes: Uint8Array, end: number): void {
-    this.#peer.handler.received(bytes, end);
-  }
-
   /** Sends the pending data and nothing more, but continues to receive. */
   halfClose(): void {
     this.#isShut = true;
@@ -146,9 +127,6 @@ export class InProcessConnection implements Connection {
 
   /** Copies as much of bytes[start, end) as the window allows. Returns the end of that part. */
   #take(bytes: Uint8Array, start: number, end: number): number {
-    const { reader } = this;
-    this.reader = undefined;
-    if (reader?.(bytes, start, end) === true) return end;
     const at = this.#inboxEnd;
     const length = Math.min(end - start, windowBytes - at);
     if (at + length > this.#inbox.length) this.#grow(at + length);

@@ -54,32 +54,6 @@ export class RunQueue {
     for (let rounds = 0; this.#head < this.#end && rounds < roundsMax; rounds++) this.#runRound();
   }
 
-  /**
-   * Calls `run` and one round of the callbacks that it adds, without a promise job. Returns false
-   * instead if other callbacks come first, or the event loop does.
-   */
-  runNow(run: Call): boolean {
-    if (this.#isDue) return false;
-    if (this.#rounds === 0) this.#nextIteration(this.#iterationEnded);
-    if (++this.#rounds >= roundsMax || this.#isTimeUp(0)) return false;
-    this.#isDue = true;
-    this.#calls[this.#end++] = run;
-    this.#enter(this.#runTwoRounds);
-    return true;
-  }
-
-  readonly #runTwoRounds = (): void => {
-    try {
-      this.#runRound();
-      this.#runRound();
-    } catch (error) {
-      // The caller could ignore it. It must be as fatal as in a promise job.
-      void Promise.reject(error);
-    }
-    if (this.#head === this.#end) this.#isDue = false;
-    else this.#drainSoon();
-  };
-
   /** Continues before the next iteration, if the queue has waited because its time was up. */
   resume(): void {
     if (!this.#isWaitingForLoop) return;

@@ -77,10 +77,6 @@ export class InProcessSocket extends EventEmitter {
     else void start.then(connect);
   }
 
-  protected get connection(): InProcessConnection | undefined {
-    return this.#connection;
-  }
-
   #connected(to: ConnectTo, result: InProcessConnection | Failure): void {
     if (result instanceof Failure) {
       const address = 'path' in to ? to.path : `${to.host}:${to.port}`;

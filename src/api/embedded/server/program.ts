@@ -11,7 +11,6 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import type { Network } from '../../../common/platform/network.ts';
-import { commandFlags } from '../../../database/engine/command.ts';
 import type { RunQueue } from '../../../host/in-process/run-queue.ts';
 import { launch } from '../../../host/launch.ts';
 import { directiveArgument } from '../../../host/options/directives.ts';
@@ -36,8 +35,6 @@ export interface ServerEvents {
   exited(why: string | undefined): void;
 }
 
-const quickRead = commandFlags.readonly | commandFlags.fast;
-
 export class EmbeddedServer {
   readonly #start: ServerStart;
   readonly #events: ServerEvents;
@@ -45,7 +42,6 @@ export class EmbeddedServer {
   #server: Server | undefined;
   #files: DataFiles | undefined;
   #isReady = false;
-  #quickReads: ReadonlySet<unknown> | undefined;
   #failure: string | undefined;
   /** The number of changes that the backup had when `beforeExit` last finished it. */
   #backedUp = -1;
@@ -88,21 +84,6 @@ export class EmbeddedServer {
   /** When the latest command or event ran. It saves reading the clock, which is slow. */
   get latestUs(): number {
     return this.#server?.engine.stopwatch.lastUs ?? 0;
-  }
-
-  /**
-   * True if the command may run in the stack of its caller. It must be a quick read, because writes
-   * gain more from sharing a turn, and it must not be nested in a module's handler.
-   */
-  mayRunNow(name: unknown): boolean {
-    const engine = this.#server?.engine;
-    if (engine === undefined || engine.running !== undefined) return false;
-    this.#quickReads ??= new Set(
-      [...engine.registry.all()]
-        .filter(({ flags }) => (flags & (quickRead | commandFlags.module)) === quickRead)
-        .flatMap((command) => [command.name, command.name.toUpperCase()]),
-    );
-    return this.#quickReads.has(name);
   }
 
   /** Fails and returns false if the directory has been replaced. */
