@@ -10,7 +10,7 @@ const slowestCount = 10;
 
 /** Returns the rows of a section. Only the section `commands` is too long to publish whole. */
 export function publishedRows(id: string, all: readonly Measurement[]): readonly Measurement[] {
-  if (id !== 'commands') return all;
+  if (id !== 'commands' || all.length === 0) return all;
   const small = all.filter(({ name }) => name.endsWith(smallSuffix));
   const large = all.filter((one) => !small.includes(one));
   const slow = large.filter(({ own }) => median(own) > slowUs);
