@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { slowTest } from '../common/base/slow-test.conformance.ts';
+import type { Wait } from '../database/engine/waiting/wait.ts';
 import { PageCopies } from '../storage/memory/pages.ts';
 import { impatient } from './scheduling/testing.ts';
 import { requestOf, TestServer } from './testing.ts';
@@ -220,6 +221,64 @@ slowTest('near the limit, a large write waits for eviction, and a small one does
   };
   assert.deepEqual(parkedWith(400 * MB), [false, false]);
   assert.deepEqual(parkedWith(20 * MB), [true, false]);
+});
+
+slowTest('writes of 250 KB wait for eviction before the excess has caused pressure', (t) => {
+  const peakWith = (freeBytes: number): number => {
+    const subject = fullCache(freeBytes);
+    const { memoryLimit } = subject.server.engine;
+    const clients = Array.from({ length: 150 }, () => subject.connect());
+    let peakBytes = 0;
+    const keep = memoryLimit.keep.bind(memoryLimit);
+    t.mock.method(memoryLimit, 'keep', () => {
+      peakBytes = Math.max(peakBytes, memoryLimit.excessBytes);
+      return keep();
+    });
+    subject.inOneTurn(() => {
+      for (const client of clients) {
+        client.send(requestOf('SET', `k${client.id}`, 'v'.repeat(250_000)), MB);
+      }
+    });
+    subject.advance(1000);
+    assert.ok(clients.every((client) => client.heard() === '+OK\r\n'));
+    return peakBytes / MB;
+  };
+  const [tight, roomy] = [100 * MB, 400 * MB].map(peakWith);
+  assert.ok(tight < 3 && roomy > 6, `${tight} and ${roomy} MB`);
+});
+
+slowTest(
+  'after maxmemory is lowered, a write waits only until it has made room for itself',
+  (t) => {
+    const subject = fullCache(106 * MB);
+    const { memoryLimit, waits } = subject.server.engine;
+    const client = subject.connect();
+    const excesses: number[] = [];
+    const resume = waits.resume.bind(waits);
+    t.mock.method(waits, 'resume', (wait: Wait) => {
+      if (wait.reason === 'eviction') excesses.push(memoryLimit.excessBytes / MB);
+      resume(wait);
+    });
+    subject.inOneTurn(() => {
+      subject.configure({ maxmemory: '5mb' });
+      client.send(requestOf('SET', 'large', 'v'.repeat(300_000)), MB);
+    });
+    subject.advance(1000);
+    assert.equal(client.heard(), '+OK\r\n');
+    assert.ok(excesses.length === 1 && excesses[0] > 15, `${excesses}`);
+  },
+);
+
+test('compaction is hurried before there is pressure, if the gaps exceed the spare memory', (t) => {
+  const hurriesWith = (freeBytes: number): boolean => {
+    const subject = fullCache(freeBytes);
+    const client = subject.connect();
+    for (let i = 0; i < 7000; i += 5) client.ask('DEL', `${i}`);
+    const { mock } = t.mock.method(subject.server.activeDefrag, 'hurry');
+    for (let i = 0; i < 16; i++) client.ask('ECHO', 'v'.repeat(MB));
+    return mock.callCount() > 0;
+  };
+  assert.deepEqual([98 * MB, 120 * MB].map(hurriesWith), [true, false]);
 });
 
 test('compaction is hurried once the gaps are large compared with the free memory', () => {

@@ -8,11 +8,13 @@
  * (2) Nothing is done without something to gain. Small collections take a limited share of the
  *     time, and less if they free nothing.
  * (3) Eviction and compaction normally give way to clients, so fast writers can outrun them. After
- *     each few megabytes of input, they get more time as less memory is left.
+ *     each few megabytes of input, they get more time as less memory is left. Gaps in the arena
+ *     count twice, because a snapshot can begin at any time, and none is closed during it.
  * (4) Only the server's own memory counts as garbage. Inside an application, the growth of the
  *     process is not the server's. With a shared heap, neither is that of the thread's buffers.
  */
 import { freeMemory, marginBaseBytes } from '../common/platform/free-memory.ts';
+import { inputFactor } from '../database/engine/scheduling/large-writes.ts';
 import type { Server } from './server.ts';
 
 const mebibyte = 1024 * 1024;
@@ -33,8 +35,6 @@ const uselessPauseUsMin = 500_000;
 const urgent = { bytesMin: 12 * mebibyte, bytesMax: 32 * mebibyte };
 /** The longest that (3) pauses the clients, when no memory is left. */
 const catchUpUsMax = 250_000;
-/** How many bytes of memory a byte of input is assumed to take. */
-const inputFactor = 4;
 /** Collecting a larger heap would take too long. */
 const heapBytesMax = 256 * mebibyte;
 
@@ -81,8 +81,9 @@ export class MemoryPressure {
     const { memoryLimit, stats } = this.#server.engine;
     memoryLimit.largeWrites.spareBytes = spareBytes;
     this.#dueBytesIn = stats.bytesIn + Math.max(spareBytes, gainBytesMin) / inputFactor;
+    if (hasInput) this.#catchUp(spareBytes);
     // More may be left to release, even if the clients stop now.
-    if (spareBytes < 0 && this.#respond(hasInput)) this.#checkedActivity = Number.NEGATIVE_INFINITY;
+    if (spareBytes < 0 && this.#respond()) this.#checkedActivity = Number.NEGATIVE_INFINITY;
     return spareBytes;
   }
 
@@ -111,13 +112,12 @@ export class MemoryPressure {
   }
 
   /** Returns true if it has released pages of the arena. */
-  #respond(hasInput: boolean): boolean {
+  #respond(): boolean {
     const { engine, idleQueries, platform, replyBuffers } = this.#server;
     const { arena } = engine.keyspace;
     const { paged } = arena.compaction;
     const startUs = engine.monotonicUs();
     const gainBytes = Math.max(gainBytesMin, this.#freeBytes / 2);
-    const hasCaughtUp = hasInput && this.#catchUp();
     const { droppedBytes } = arena;
     // Discarding is cheap, and is no longer possible once a snapshot has begun.
     const idleBytesMax = paged.renewals.discard ? Math.max(gainBytesMin, gainBytes / 2) : gainBytes;
@@ -139,22 +139,26 @@ export class MemoryPressure {
       replyBuffers.decay();
       this.#collect();
     }
-    if (isDue || hasRenewed || hasCaughtUp) this.spentUs += engine.monotonicUs() - startUs;
+    if (isDue || hasRenewed) this.spentUs += engine.monotonicUs() - startUs;
     return hasRenewed;
   }
 
-  /** See (3). Returns true if there was work. */
-  #catchUp(): boolean {
+  /** See (3). */
+  #catchUp(spareBytes: number): void {
     const { activeDefrag, engine } = this.#server;
-    const { memoryLimit, monotonicUs } = engine;
-    const urgency = Math.min(1, 1 - this.#freeBytes / this.#thresholdBytes);
-    const endUs = monotonicUs() + urgency * catchUpUsMax;
+    const { keyspace, memoryLimit, monotonicUs } = engine;
+    const gapBytes = keyspace.arena.activeBytes - keyspace.arena.usedBytes;
+    if (gapBytes <= spareBytes) return;
+    const urgency = Math.min(1, (gapBytes - spareBytes) / this.#thresholdBytes);
+    const startUs = monotonicUs();
+    const endUs = startUs + urgency * catchUpUsMax;
     let evicts = false;
     while (memoryLimit.excessBytes > gainBytesMin && monotonicUs() < endUs) {
       if (memoryLimit.keep() !== 'runs') break;
       evicts = true;
     }
-    return activeDefrag.hurry(endUs - monotonicUs(), this.#freeBytes) || evicts;
+    const compacts = activeDefrag.hurry(endUs - monotonicUs(), this.#freeBytes);
+    if (evicts || compacts) this.spentUs += monotonicUs() - startUs;
   }
 
   /** See (4). */

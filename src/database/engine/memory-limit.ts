@@ -56,6 +56,8 @@ export class MemoryLimit {
   readonly #engine: MemoryLimitEngine;
   /** 0 means no limit. */
   limitBytes = 0;
+  /** What the last eviction cycle has freed. */
+  freedBytes = 0;
   #timeUsMax = 0;
   #ignoredByReplicas = true;
   /** Called when eviction must continue later. */
@@ -117,6 +119,7 @@ export class MemoryLimit {
     const { account, keyspace, latency, monotonicUs } = this.#engine;
     const wanted = this.limitBytes - account.limitedBytes;
     const startUs = monotonicUs();
+    const startBytes = account.dataBytes;
     let state: MemoryState = 'fits';
     for (let steps = 1; account.dataBytes > wanted && state === 'fits'; steps++) {
       if (!this.#freeSome()) state = 'full';
@@ -124,6 +127,7 @@ export class MemoryLimit {
         state = 'runs';
       }
     }
+    this.freedBytes = Math.max(0, startBytes - account.dataBytes);
     latency.sample('eviction-cycle', monotonicUs() - startUs, keyspace.nowMs);
     if (state !== 'runs') return this.#is(state);
     this.hasMore?.();

@@ -1,56 +1,55 @@
 /**
- * Makes large writes wait while eviction is behind and the process has little memory left. Eviction
- * gives way to clients, and one large value can displace thousands of small keys.
+ * Keeps writes from outrunning eviction, which gives way to clients. One large value can displace
+ * thousands of small keys, and evicting an indexed document can take longer than indexing it.
+ *
+ * (1) Nothing waits while the excess over `maxmemory` is small compared with the spare memory.
+ * (2) A write waits only until it has made room for itself. It therefore does not pay for the
+ *     writes of other clients, or for a `maxmemory` that was lowered.
  */
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import type { Session } from '../session.ts';
-import type { Wait } from '../waiting/wait.ts';
 
-type LargeWritesEngine = Pick<Engine, 'keyspace' | 'memoryLimit' | 'monotonicUs' | 'waits'>;
+type LargeWritesEngine = Pick<Engine, 'memoryLimit' | 'waits'>;
 
-const requestBytesMin = 256 * 1024;
-const excessBytesMax = 2 * 1024 * 1024;
-/** During a snapshot, evicting a byte takes about this much for copies and the stream. */
+/** How many bytes of memory a byte of input is assumed to take. */
+export const inputFactor = 4;
+const requestBytesMin = 1024;
+const excessBytesMin = 2 * 1024 * 1024;
+/**
+ * A snapshot can begin at any time. Evicting a byte then takes this much for copies and streams.
+ */
 const evictionFactor = 2;
-/** Other clients, or a lower `maxmemory`, can keep eviction behind for a long time. */
-const waitUsMax = 2_000_000;
 
 export class LargeWrites {
   /** How much more memory the process may use before there is pressure. Set by the server. */
   spareBytes = Number.POSITIVE_INFINITY;
   readonly #engine: LargeWritesEngine;
-  /** When the next write is admitted, even if eviction is still behind. */
-  #deadlineUs = 0;
 
   constructor(engine: LargeWritesEngine) {
     this.#engine = engine;
   }
 
-  /** Called while eviction runs. Returns true if it has made the request in the context wait. */
+  /**
+   * Called after an eviction cycle that ran out of time. Returns true if it has made the request in
+   * the context wait.
+   */
   delays(session: Session, command: Command, bytes: number): boolean {
-    const { monotonicUs, waits } = this.#engine;
+    const { memoryLimit, waits } = this.#engine;
     if (bytes < requestBytesMin || waits.resuming?.reason === 'eviction') return false;
-    if (!this.#isBehind) return false;
-    if (waits.commandBytes('eviction') === 0) this.#deadlineUs = monotonicUs() + waitUsMax;
-    const wait = waits.begin(session, command, 'eviction', {
-      work: { run: () => this.#serve(wait) },
-    });
+    let owedBytes = inputFactor * bytes - memoryLimit.freedBytes;
+    if (owedBytes <= 0 || !this.#isBehind) return false;
+    const run = (): void => {
+      const evicts = this.#isBehind && memoryLimit.keep() === 'runs';
+      owedBytes -= memoryLimit.freedBytes;
+      if (!evicts || owedBytes <= 0) waits.resume(wait);
+    };
+    const wait = waits.begin(session, command, 'eviction', { work: { run } });
     return true;
   }
 
   get #isBehind(): boolean {
-    const { keyspace, memoryLimit } = this.#engine;
-    const { excessBytes } = memoryLimit;
-    const neededBytes = keyspace.isKept ? evictionFactor * excessBytes : 0;
-    return excessBytes > excessBytesMax && neededBytes > this.spareBytes;
-  }
-
-  #serve(wait: Wait): void {
-    const { memoryLimit, monotonicUs, waits } = this.#engine;
-    const mustWait = this.#isBehind && monotonicUs() < this.#deadlineUs;
-    if (mustWait && memoryLimit.keep() === 'runs') return;
-    this.#deadlineUs = monotonicUs() + waitUsMax;
-    waits.resume(wait);
+    const { excessBytes } = this.#engine.memoryLimit;
+    return excessBytes > Math.max(excessBytesMin, this.spareBytes / evictionFactor);
   }
 }
