@@ -28,7 +28,8 @@ const indexBytes = 64 * mebibyte;
 const clientBytes = 16 * 1024;
 /** These grow with the data, up to the given size. */
 const snapshotBytesMax = 48 * mebibyte;
-const streamBytesMax = 240 * mebibyte;
+/** The default limit on a replica's output, which a fast writer reaches during a full sync. */
+const streamBytesMax = 256 * mebibyte;
 const chunkCopyBytesMax = 64 * mebibyte;
 
 export function requiredBytes(maxmemory: number, load: Load): number {
