@@ -480,7 +480,7 @@ test('a maxmemory beyond the sizing rule is reported', async () => {
 test('the sizing rule asks for more memory with a search index', async () => {
   const site = new Site('maxmemory 300mb');
   const transport = site.transport();
-  const limit = `memory_limit_bytes:${790 * 2 ** 20}`;
+  const limit = `memory_limit_bytes:${806 * 2 ** 20}`;
   const ask: typeof transport.ask = async (...args) =>
     (await transport.ask(...args)).map((reply) =>
       typeof reply === 'string' ? reply.replace(/memory_limit_bytes:\d+/, limit) : reply,
