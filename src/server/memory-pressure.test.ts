@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { slowTest } from '../common/base/slow-test.conformance.ts';
 import type { Wait } from '../database/engine/waiting/wait.ts';
 import { PageCopies } from '../storage/memory/pages.ts';
@@ -247,27 +247,50 @@ slowTest('writes of 250 KB wait for eviction before the excess has caused pressu
   assert.ok(tight < 3 && roomy > 6, `${tight} and ${roomy} MB`);
 });
 
-slowTest(
-  'after maxmemory is lowered, a write waits only until it has made room for itself',
-  (t) => {
-    const subject = fullCache(106 * MB);
-    const { memoryLimit, waits } = subject.server.engine;
-    const client = subject.connect();
-    const excesses: number[] = [];
-    const resume = waits.resume.bind(waits);
-    t.mock.method(waits, 'resume', (wait: Wait) => {
-      if (wait.reason === 'eviction') excesses.push(memoryLimit.excessBytes / MB);
-      resume(wait);
-    });
-    subject.inOneTurn(() => {
-      subject.configure({ maxmemory: '5mb' });
-      client.send(requestOf('SET', 'large', 'v'.repeat(300_000)), MB);
-    });
-    subject.advance(1000);
-    assert.equal(client.heard(), '+OK\r\n');
-    assert.ok(excesses.length === 1 && excesses[0] > 15, `${excesses}`);
-  },
-);
+/** Sends a write of 300 KB after `before`, and returns the excess in MB when a wait of it ends. */
+function excessAfterWait(
+  t: TestContext,
+  before: (subject: TestServer) => void,
+  after = (_: TestServer) => {},
+): number | undefined {
+  const subject = fullCache(100 * MB);
+  const { memoryLimit, waits } = subject.server.engine;
+  const client = subject.connect();
+  let excess: number | undefined;
+  const resume = waits.resume.bind(waits);
+  t.mock.method(waits, 'resume', (wait: Wait) => {
+    if (wait.reason === 'eviction') excess = memoryLimit.excessBytes / MB;
+    resume(wait);
+  });
+  subject.inOneTurn(() => {
+    before(subject);
+    client.send(requestOf('SET', 'large', 'v'.repeat(300_000)), MB);
+    after(subject);
+  });
+  subject.advance(1000);
+  assert.equal(client.heard(), '+OK\r\n');
+  return excess;
+}
+
+function overfill(subject: TestServer): void {
+  subject.connect().send(requestOf('SETRANGE', 'first', `${12 * MB}`, 'v'));
+}
+
+slowTest('a write does not wait because maxmemory was lowered', (t) => {
+  assert.equal(
+    excessAfterWait(t, (subject) => subject.configure({ maxmemory: '5mb' })),
+    undefined,
+  );
+});
+
+slowTest('a write waits until it has made room for itself, or until a pause waits for it', (t) => {
+  const paid = excessAfterWait(t, overfill) ?? 0;
+  const paused =
+    excessAfterWait(t, overfill, (subject) =>
+      subject.connect().say('CLIENT', 'PAUSE', '10', 'WRITE'),
+    ) ?? 0;
+  assert.ok(paid > 5 && paused > paid + 0.5, `${paid} and ${paused} MB`);
+});
 
 test('compaction is hurried before there is pressure, if the gaps exceed the spare memory', (t) => {
   const hurriesWith = (freeBytes: number): boolean => {

@@ -58,6 +58,8 @@ export class MemoryLimit {
   limitBytes = 0;
   /** What the last eviction cycle has freed. */
   freedBytes = 0;
+  /** The least size of the data since eviction fell behind. */
+  #floorBytes = Number.POSITIVE_INFINITY;
   #timeUsMax = 0;
   #ignoredByReplicas = true;
   /** Called when eviction must continue later. */
@@ -91,6 +93,14 @@ export class MemoryLimit {
   get excessBytes(): number {
     const { account } = this.#engine;
     return account.dataBytes + account.limitedBytes - this.limitBytes;
+  }
+
+  /**
+   * The part of the excess by which the data has outgrown eviction. The rest comes from buffers,
+   * from a lower limit, or from a time in which nothing could be evicted.
+   */
+  get addedExcessBytes(): number {
+    return Math.min(this.excessBytes, this.#engine.account.dataBytes - this.#floorBytes);
   }
 
   /** True if eviction is currently suspended, regardless of usage. */
@@ -157,6 +167,8 @@ export class MemoryLimit {
   }
 
   #is(state: MemoryState): MemoryState {
+    const { dataBytes } = this.#engine.account;
+    if (state !== 'runs' || dataBytes < this.#floorBytes) this.#floorBytes = dataBytes;
     const isExceeded = state !== 'fits';
     if (isExceeded === this.#exceededSinceUs >= 0) return state;
     const nowUs = this.#engine.monotonicUs();

@@ -2,9 +2,11 @@
  * Keeps writes from outrunning eviction, which gives way to clients. One large value can displace
  * thousands of small keys, and evicting an indexed document can take longer than indexing it.
  *
- * (1) Nothing waits while the excess over `maxmemory` is small compared with the spare memory.
- * (2) A write waits only until it has made room for itself. It therefore does not pay for the
- *     writes of other clients, or for a `maxmemory` that was lowered.
+ * (1) Nothing waits while the excess that writes have added is small compared with the spare
+ *     memory.
+ * (2) A write waits only until it has made room for itself, so other writers cannot starve it.
+ * (3) A pause, a shutdown or a change of role ends the waits, because it waits for these writes
+ *     only for a limited time.
  */
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
@@ -49,7 +51,8 @@ export class LargeWrites {
   }
 
   get #isBehind(): boolean {
-    const { excessBytes } = this.#engine.memoryLimit;
-    return excessBytes > Math.max(excessBytesMin, this.spareBytes / evictionFactor);
+    const { memoryLimit, waits } = this.#engine;
+    const toleratedBytes = Math.max(excessBytesMin, this.spareBytes / evictionFactor);
+    return memoryLimit.addedExcessBytes > toleratedBytes && !waits.hasEvent;
   }
 }

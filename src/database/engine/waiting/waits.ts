@@ -293,6 +293,10 @@ export class Waits {
 
   // Events.
 
+  get hasEvent(): boolean {
+    return this.#events.size > 0;
+  }
+
   /** Has `runDue` call `run` once none of the writes remain. Returns a function that cancels it. */
   after(writes: EarlierWrites, run: () => void): () => void {
     const event = { writes, run };
