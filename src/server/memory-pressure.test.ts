@@ -292,16 +292,24 @@ slowTest('a write waits until it has made room for itself, or until a pause wait
   assert.ok(paid > 5 && paused > paid + 0.5, `${paid} and ${paused} MB`);
 });
 
-test('compaction is hurried before there is pressure, if the gaps exceed the spare memory', (t) => {
-  const hurriesWith = (freeBytes: number): boolean => {
+slowTest('compaction is hurried before there is pressure, if an arena with gaps grows', (t) => {
+  const hurries = (freeBytes: number, grows: boolean): boolean => {
     const subject = fullCache(freeBytes);
     const client = subject.connect();
+    const send = (name: string): void => {
+      for (let i = 0; i < 8; i++) client.ask('SET', grows ? name + i : 'k', 'v'.repeat(MB));
+    };
     for (let i = 0; i < 7000; i += 5) client.ask('DEL', `${i}`);
+    subject.configure({ maxmemory: '60mb' });
+    send('first');
     const { mock } = t.mock.method(subject.server.activeDefrag, 'hurry');
-    for (let i = 0; i < 16; i++) client.ask('ECHO', 'v'.repeat(MB));
+    send('second');
     return mock.callCount() > 0;
   };
-  assert.deepEqual([98 * MB, 120 * MB].map(hurriesWith), [true, false]);
+  assert.deepEqual(
+    [hurries(98 * MB, true), hurries(98 * MB, false), hurries(120 * MB, true)],
+    [true, false, false],
+  );
 });
 
 test('compaction is hurried once the gaps are large compared with the free memory', () => {

@@ -8,8 +8,9 @@
  * (2) Nothing is done without something to gain. Small collections take a limited share of the
  *     time, and less if they free nothing.
  * (3) Eviction and compaction normally give way to clients, so fast writers can outrun them. After
- *     each few megabytes of input, they get more time as less memory is left. Gaps in the arena
- *     count twice, because a snapshot can begin at any time, and none is closed during it.
+ *     each few megabytes of input, they get more time as less memory is left. While the arena
+ *     grows, its gaps count twice, because a snapshot can begin at any time, and none is closed
+ *     during it.
  * (4) Only the server's own memory counts as garbage. Inside an application, the growth of the
  *     process is not the server's. With a shared heap, neither is that of the thread's buffers.
  */
@@ -45,6 +46,8 @@ export class MemoryPressure {
   #isScheduled = false;
   #checkedActivity = 0;
   #dueBytesIn = 0;
+  /** The size of the arena after the previous input. */
+  #arenaBytes = 0;
   #collectionDueUs = 0;
   /** The lowest values since the last collection. What exceeds them may be garbage. */
   #bufferFloorBytes = 0;
@@ -147,7 +150,9 @@ export class MemoryPressure {
   #catchUp(spareBytes: number): void {
     const { activeDefrag, engine } = this.#server;
     const { keyspace, memoryLimit, monotonicUs } = engine;
-    const gapBytes = keyspace.arena.activeBytes - keyspace.arena.usedBytes;
+    const { activeBytes, residentBytes, usedBytes } = keyspace.arena;
+    const gapBytes = residentBytes > this.#arenaBytes ? activeBytes - usedBytes : 0;
+    this.#arenaBytes = residentBytes;
     if (gapBytes <= spareBytes) return;
     const urgency = Math.min(1, (gapBytes - spareBytes) / this.#thresholdBytes);
     const startUs = monotonicUs();
