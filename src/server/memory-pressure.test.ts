@@ -79,6 +79,21 @@ test('garbage is collected near the limit without a snapshot, and only if there 
   assert.deepEqual([0, 2 * MB, 12 * MB, 0].map(collectionsFor), [0, 0, 1, 0]);
 });
 
+test("a snapshot's copies are collected before the writes that waited for it run", () => {
+  const { state, subject } = fragmented(20 * MB);
+  const { engine, platform, writePace } = subject.server;
+  const client = subject.connect();
+  subject.configure({ maxmemory: '100mb' });
+  subject.advance(600);
+  engine.gates.set('snapshot', true);
+  client.say('SET', 'key', 'v');
+  const keys: number[] = [];
+  platform.host.releaseMemory = () => void keys.push(engine.keyspace.databases[0].size);
+  state.garbageBytes = 16 * MB;
+  subject.inOneTurn(() => subject.server.event(() => writePace.end()));
+  assert.deepEqual([keys, client.heard()], [[0], '+OK\r\n']);
+});
+
 test('a small server is under no pressure on a large machine with a few hundred MB free', () => {
   const { arena, residentAfter, subject } = fragmented(16_000 * MB);
   subject.server.platform.host.memoryChargedBytes = () => 15_540 * MB + arena.residentBytes;

@@ -8,9 +8,8 @@
  * (2) Nothing is done without something to gain. Small collections take a limited share of the
  *     time, and less if they free nothing.
  * (3) Eviction and compaction normally give way to clients, so fast writers can outrun them. After
- *     each few megabytes of input, they get more time as less memory is left. While the arena
- *     grows, its gaps count twice, because a snapshot can begin at any time, and none is closed
- *     during it.
+ *     each few megabytes of input, they get more time as less memory is left. That begins earlier
+ *     while an arena with gaps grows, because no gap can be closed once a snapshot has begun.
  * (4) Only the server's own memory counts as garbage. Inside an application, the growth of the
  *     process is not the server's. With a shared heap, neither is that of the thread's buffers.
  */
@@ -36,6 +35,8 @@ const uselessPauseUsMin = 500_000;
 const urgent = { bytesMin: 12 * mebibyte, bytesMax: 32 * mebibyte };
 /** The longest that (3) pauses the clients, when no memory is left. */
 const catchUpUsMax = 250_000;
+/** In (3), the threshold rises by this multiple of the gaps. */
+const gapFactor = 2;
 /** Collecting a larger heap would take too long. */
 const heapBytesMax = 256 * mebibyte;
 
@@ -75,6 +76,11 @@ export class MemoryPressure {
     const { gates, running, stats, switches } = this.#server.engine;
     if (stats.bytesIn < this.#dueBytesIn || running !== undefined) return;
     if (gates.busy === undefined && !switches.pausesCron) this.#check(true);
+  }
+
+  /** Has the end of this event check the memory, before any waiting command resumes. */
+  checkSoon(): void {
+    this.#dueBytesIn = 0;
   }
 
   /** Returns how much memory may be used before there is pressure. */
@@ -153,8 +159,8 @@ export class MemoryPressure {
     const { activeBytes, residentBytes, usedBytes } = keyspace.arena;
     const gapBytes = residentBytes > this.#arenaBytes ? activeBytes - usedBytes : 0;
     this.#arenaBytes = residentBytes;
-    if (gapBytes <= spareBytes) return;
-    const urgency = Math.min(1, (gapBytes - spareBytes) / this.#thresholdBytes);
+    const urgency = Math.min(1, (gapFactor * gapBytes - spareBytes) / this.#thresholdBytes);
+    if (urgency <= 0) return;
     const startUs = monotonicUs();
     const endUs = startUs + urgency * catchUpUsMax;
     let evicts = false;

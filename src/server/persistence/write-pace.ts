@@ -93,6 +93,8 @@ export class WritePace {
   end(): void {
     const hasSlowed = this.#job?.progress.isHurried === true;
     this.#job = undefined;
+    // All waiting writes run at once, so the copies must be freed first.
+    if (this.isWaiting) this.#server.memoryPressure.checkSoon();
     this.#setWaiting(false);
     if (!hasSlowed) return;
     const ms = Math.round(this.#jobWaitedUs / 1000);
