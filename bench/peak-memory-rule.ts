@@ -55,15 +55,16 @@ async function measure(name: string): Promise<void> {
   const limitBytes = limitFor(workload, maxmemory, hasFfi);
   const program = limited([options.node, options.server], limitBytes);
   const server = await Server.start('redis', { program, usesBothCores: true });
+  const peakOf = peakReader(server);
   const startMs = performance.now();
   const [failure, info] = await Promise.race([
     runWorkload(workload, server.port, maxmemory),
-    excess(server, limitBytes - executableBytes),
+    excess(server, () => peakOf() > limitBytes - executableBytes),
   ]).then(
     (text) => [undefined, text],
     (error: Error) => [error.message, ''],
   );
-  const peakBytes = peakOf(server);
+  const peakBytes = peakOf();
   await server.stop();
   let result = failure ?? (peakBytes > limitBytes - executableBytes ? 'OVER THE LIMIT' : 'ok');
   if (result !== 'ok') process.exitCode = 1;
@@ -74,16 +75,28 @@ async function measure(name: string): Promise<void> {
   console.log([name, ...numbers.map(Math.round), result, describe(workload)].join(' | '));
 }
 
-/** Unlike samples, the kernel's high-water mark misses no peak. The kernel can drop file pages. */
-function peakOf({ isRunning, pid }: Server): number {
-  const status = isRunning ? readFileSync(`/proc/${pid}/status`, 'latin1') : '';
-  return fieldBytes(status, /VmHWM:\s+(\d+)/) - fieldBytes(status, /RssFile:\s+(\d+)/);
+/**
+ * Unlike samples, the kernel's high-water mark misses no peak. It includes the file pages of that
+ * moment, which the kernel can drop later, so they are subtracted when the mark has just risen.
+ */
+function peakReader(server: Server): () => number {
+  let [markBytes, peakBytes] = [0, 0];
+  return () => {
+    const status = server.isRunning ? readFileSync(`/proc/${server.pid}/status`, 'latin1') : '';
+    const bytes = fieldBytes(status, /VmHWM:\s+(\d+)/);
+    if (bytes > markBytes) {
+      markBytes = bytes;
+      peakBytes = Math.max(peakBytes, bytes - fieldBytes(status, /RssFile:\s+(\d+)/));
+    }
+    peakBytes = Math.max(peakBytes, fieldBytes(status, /RssAnon:\s+(\d+)/));
+    return peakBytes;
+  };
 }
 
 /** Rejects once the kernel would have stalled the server, and says where the memory is. */
-async function excess(server: Server, limitBytes: number): Promise<never> {
+async function excess(server: Server, isOver: () => boolean): Promise<never> {
   const connection = await Connection.open(server.port);
-  while (server.isRunning && peakOf(server) <= limitBytes) await sleep(20);
+  while (server.isRunning && !isOver()) await sleep(20);
   const info = await connection.ask(['INFO']);
   const parts = /^(used_memory|mem_\w+|allocator_\w+_bytes|current_cow_size):(\d{7,})/gm;
   const sizes = [...info.matchAll(parts)].map(([, name, n]) => `${name} ${Math.round(+n / MB)}`);
