@@ -55,7 +55,7 @@ export class BackgroundWork {
     return !this.#isPaused && keyspace.arena.decaySlice(scheduler.isOver);
   };
 
-  readonly #evict: Task = () => this.#server.engine.memoryLimit.keep() === 'runs';
+  readonly #evict: Task = () => this.#server.engine.memoryLimit.evictSome();
 
   readonly #free: Task = () => {
     const { keyspace, scheduler } = this.#server.engine;

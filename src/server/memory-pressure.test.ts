@@ -238,29 +238,32 @@ slowTest('near the limit, a large write waits for eviction, and a small one does
   assert.deepEqual(parkedWith(20 * MB), [true, false]);
 });
 
-slowTest('writes of 250 KB wait for eviction before the excess has caused pressure', (t) => {
-  const peakWith = (freeBytes: number): number => {
-    const subject = fullCache(freeBytes);
-    const { memoryLimit } = subject.server.engine;
-    const clients = Array.from({ length: 150 }, () => subject.connect());
-    let peakBytes = 0;
-    const keep = memoryLimit.keep.bind(memoryLimit);
-    t.mock.method(memoryLimit, 'keep', () => {
-      peakBytes = Math.max(peakBytes, memoryLimit.excessBytes);
-      return keep();
-    });
-    subject.inOneTurn(() => {
-      for (const client of clients) {
-        client.send(requestOf('SET', `k${client.id}`, 'v'.repeat(250_000)), MB);
-      }
-    });
-    subject.advance(1000);
-    assert.ok(clients.every((client) => client.heard() === '+OK\r\n'));
-    return peakBytes / MB;
-  };
-  const [tight, roomy] = [100 * MB, 400 * MB].map(peakWith);
-  assert.ok(tight < 3 && roomy > 6, `${tight} and ${roomy} MB`);
-});
+slowTest(
+  'a burst of 250 KB writes waits for eviction only if the free memory cannot take it',
+  (t) => {
+    const peakWith = (freeBytes: number): number => {
+      const subject = fullCache(freeBytes);
+      const { memoryLimit } = subject.server.engine;
+      const clients = Array.from({ length: 150 }, () => subject.connect());
+      let peakBytes = 0;
+      const keep = memoryLimit.keep.bind(memoryLimit);
+      t.mock.method(memoryLimit, 'keep', () => {
+        peakBytes = Math.max(peakBytes, memoryLimit.excessBytes);
+        return keep();
+      });
+      subject.inOneTurn(() => {
+        for (const client of clients) {
+          client.send(requestOf('SET', `k${client.id}`, 'v'.repeat(250_000)), MB);
+        }
+      });
+      subject.advance(1000);
+      assert.ok(clients.every((client) => client.heard() === '+OK\r\n'));
+      return peakBytes / MB;
+    };
+    const [tight, roomy] = [50 * MB, 80 * MB].map(peakWith);
+    assert.ok(tight < 3 && roomy > 6, `${tight} and ${roomy} MB`);
+  },
+);
 
 /** Sends a write of 300 KB after `before`, and returns the excess in MB when a wait of it ends. */
 function excessAfterWait(
@@ -305,6 +308,19 @@ slowTest('a write waits until it has made room for itself, or until a pause wait
       subject.connect().say('CLIENT', 'PAUSE', '10', 'WRITE'),
     ) ?? 0;
   assert.ok(paid > 5 && paused > paid + 0.5, `${paid} and ${paused} MB`);
+});
+
+test('while writers wait for a snapshot, so does eviction', () => {
+  const subject = fullCache(400 * MB);
+  const { engine, writePace } = subject.server;
+  engine.gates.set('snapshot', true);
+  subject.configure({ maxmemory: '20mb' });
+  subject.connect().ask('PING');
+  subject.advance(300);
+  assert.ok(engine.memoryLimit.excessBytes > 5 * MB);
+  subject.server.event(() => writePace.end());
+  subject.advance(300);
+  assert.ok(engine.memoryLimit.excessBytes <= 0);
 });
 
 slowTest('compaction is hurried before there is pressure, if an arena with gaps grows', (t) => {

@@ -86,8 +86,10 @@ export class MemoryPressure {
   /** Returns how much memory may be used before there is pressure. */
   #check(hasInput: boolean): number {
     this.#checkedActivity = this.#activity;
-    const spareBytes = this.#freeBytes - this.#thresholdBytes;
+    const freeBytes = this.#freeBytes;
+    const spareBytes = freeBytes - this.#thresholdBytes;
     const { memoryLimit, stats } = this.#server.engine;
+    memoryLimit.largeWrites.freeBytes = freeBytes;
     memoryLimit.largeWrites.spareBytes = spareBytes;
     this.#dueBytesIn = stats.bytesIn + Math.max(spareBytes, gainBytesMin) / inputFactor;
     if (hasInput) this.#catchUp(spareBytes);
@@ -165,7 +167,7 @@ export class MemoryPressure {
     const endUs = startUs + urgency * catchUpUsMax;
     let evicts = false;
     while (memoryLimit.excessBytes > gainBytesMin && monotonicUs() < endUs) {
-      if (memoryLimit.keep() !== 'runs') break;
+      if (!memoryLimit.evictSome()) break;
       evicts = true;
     }
     const compacts = activeDefrag.hurry(endUs - monotonicUs(), this.#freeBytes);

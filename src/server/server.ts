@@ -198,7 +198,7 @@ export class Server extends Runtime {
   protected commandsEnded(): void {
     if (this.engine.memoryLimit.limitBytes === 0) return;
     // Evict right after a write, so that later reads see memory within the limit.
-    this.engine.memoryLimit.keep();
+    this.engine.memoryLimit.evictSome();
     this.activeDefrag.keepPace();
     this.memoryPressure.keepPace();
   }

@@ -145,6 +145,14 @@ export class MemoryLimit {
     return this.#is(keyspace.eviction.hasCandidates ? 'runs' : 'full');
   }
 
+  /**
+   * Like `keep`, if no write needs the room. Returns true if it can continue. A snapshot copies
+   * what is evicted, so this waits for the snapshot whenever the writers do.
+   */
+  evictSome(): boolean {
+    return !this.#engine.gates.isOn('snapshot') && this.keep() === 'runs';
+  }
+
   /** Like `keep`, but does not give up while memory is about to be freed. */
   isFull(): boolean {
     while (this.keep() === 'full') if (this.#engine.keyspace.reclaimer.isIdle) return true;

@@ -2,7 +2,7 @@
  * Keeps writes from outrunning eviction, which gives way to clients. One large value can displace
  * thousands of small keys, and evicting an indexed document can take longer than indexing it.
  *
- * (1) Nothing waits while the excess that writes have added is small compared with the spare
+ * (1) Nothing waits while the excess that writes have added is small compared with the free
  *     memory.
  * (2) A write waits only until it has made room for itself, so other writers cannot starve it.
  * (3) A pause, a shutdown or a change of role ends the waits, because it waits for these writes
@@ -12,11 +12,16 @@ import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
 import type { Session } from '../session.ts';
 
-type LargeWritesEngine = Pick<Engine, 'memoryLimit' | 'waits'>;
+type LargeWritesEngine = Pick<Engine, 'keyspace' | 'memoryLimit' | 'waits'>;
 
 /** How many bytes of memory a byte of input is assumed to take. */
 export const inputFactor = 4;
 const requestBytesMin = 1024;
+/**
+ * A small container is always under pressure. Outside a snapshot, a burst of smaller writes may
+ * therefore use the free memory, apart from what a snapshot needs to begin.
+ */
+const burst = { requestBytesMax: 256 * 1024, reserveBytes: 48 * 1024 * 1024 };
 const excessBytesMin = 2 * 1024 * 1024;
 /**
  * A snapshot can begin at any time. Evicting a byte then takes this much for copies and streams.
@@ -24,7 +29,8 @@ const excessBytesMin = 2 * 1024 * 1024;
 const evictionFactor = 2;
 
 export class LargeWrites {
-  /** How much more memory the process may use before there is pressure. Set by the server. */
+  /** How much more memory the process may use, in all and before there is pressure. */
+  freeBytes = Number.POSITIVE_INFINITY;
   spareBytes = Number.POSITIVE_INFINITY;
   readonly #engine: LargeWritesEngine;
 
@@ -40,9 +46,9 @@ export class LargeWrites {
     const { memoryLimit, waits } = this.#engine;
     if (bytes < requestBytesMin || waits.resuming?.reason === 'eviction') return false;
     let owedBytes = inputFactor * bytes - memoryLimit.freedBytes;
-    if (owedBytes <= 0 || !this.#isBehind) return false;
+    if (owedBytes <= 0 || !this.#isBehind(bytes)) return false;
     const run = (): void => {
-      const evicts = this.#isBehind && memoryLimit.keep() === 'runs';
+      const evicts = this.#isBehind(bytes) && memoryLimit.keep() === 'runs';
       owedBytes -= memoryLimit.freedBytes;
       if (!evicts || owedBytes <= 0) waits.resume(wait);
     };
@@ -50,9 +56,14 @@ export class LargeWrites {
     return true;
   }
 
-  get #isBehind(): boolean {
-    const { memoryLimit, waits } = this.#engine;
-    const toleratedBytes = Math.max(excessBytesMin, this.spareBytes / evictionFactor);
-    return memoryLimit.addedExcessBytes > toleratedBytes && !waits.hasEvent;
+  #isBehind(requestBytes: number): boolean {
+    const { keyspace, memoryLimit, waits } = this.#engine;
+    const { freeBytes, spareBytes } = this;
+    const isBurst = requestBytes < burst.requestBytesMax && !keyspace.isKept;
+    const toleratedBytes = isBurst
+      ? Math.min(freeBytes / evictionFactor, freeBytes - burst.reserveBytes)
+      : spareBytes / evictionFactor;
+    const isBehind = memoryLimit.addedExcessBytes > Math.max(excessBytesMin, toleratedBytes);
+    return isBehind && !waits.hasEvent;
   }
 }
