@@ -145,7 +145,7 @@ function gapsOf(node: Node): Unchecked[] {
   const hidesNodes = info.text('cluster_enabled') === '1' && cluster === undefined;
   const hidesCertificate = Number(setting(node, 'tls-port')) > 0 && !peer?.certificates.length;
   const configRules: Rule[] = isRaftMember(node)
-    ? ['certificate']
+    ? ['certificate', 'min-replicas']
     : ['replication-login', 'settings', 'min-replicas', 'persistence'];
   return [
     ...gap(config === undefined, 'CONFIG GET was refused.', ...configRules),

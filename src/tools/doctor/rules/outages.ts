@@ -233,6 +233,13 @@ function clusterQuorum(shards: readonly Shard[], lost: Domain): Risk | undefined
   };
 }
 
+/** A member has no ordinary replicas when it becomes the leader. */
+function leaderRefusal(member: Node): Risk | undefined {
+  const risk = writeRefusal(member, 0);
+  const fix = 'Set min-replicas-to-write to 0 on each member. It does not count members.';
+  return risk && { ...risk, fix };
+}
+
 function raftOutcome({ primary, replicas, synced }: Shard, lost: Domain): Outcome | undefined {
   const voters = [primary, ...replicas];
   const nodes = voters.filter((node) => lost.nodes.includes(node)).map(({ address }) => address);
@@ -241,6 +248,10 @@ function raftOutcome({ primary, replicas, synced }: Shard, lost: Domain): Outcom
   const actors = survivors([primary, ...synced], lost).filter(({ state }) => state !== 'silent');
   if (actors.length >= needed) {
     if (!lost.nodes.includes(primary)) return continued(actors);
+    const risks = actors.flatMap((node) => leaderRefusal(node) ?? []);
+    if (risks.length > 0) {
+      return { text: 'Writes may fail, because the next leader has too few replicas.', risks };
+    }
     return {
       text: 'Another member becomes the leader, and no acknowledged write is lost.',
       hope: 'Another member may become the leader.',

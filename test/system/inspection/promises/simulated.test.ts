@@ -10,8 +10,11 @@ const waitUsMax = 180_000_000;
 const brokenLinkSeeds = [97_950_931, 1_762_092, 5213, 6446, 8426];
 /** The disk of a Sentinel is full. */
 const fullDiskSeeds = [6048, 6053];
+/** A Raft follower has `min-replicas-to-write`. */
+const refusingLeaderSeeds = [384_574_214];
+const knownSeeds = [...brokenLinkSeeds, ...fullDiskSeeds, ...refusingLeaderSeeds];
 
-for (const seed of new Set([...seeds(extent(30, 200)), ...brokenLinkSeeds, ...fullDiskSeeds])) {
+for (const seed of new Set([...seeds(extent(30, 200)), ...knownSeeds])) {
   test(`the doctor makes no false promise with seed ${seed}`, async (t) => {
     t.diagnostic(await runTrial(simulatedHosts(), seed));
   });
