@@ -418,6 +418,26 @@ test('a sound Raft group has no findings, and survives one failure but not two',
   });
 });
 
+test('min-replicas-to-write on a Raft member counts only its own ordinary replicas', async () => {
+  const member = `raft-members ${[1, 2, 3].map(addressAt).join(' ')}; min-replicas-to-write 1`;
+  const site = new Site(
+    member,
+    member,
+    member,
+    ...[1, 2, 3].map((n) => `replicaof 10.0.0.${n} 6379`),
+  );
+  const leader = [1, 2, 3].find((n) => site.info(n, 'raft_role') === 'leader')!;
+  const report = await site.doctor(leader);
+  assert.match(predicted(report, leader), /^Another member becomes the leader/);
+  assert.match(predicted(report, leader + 3), /too few replicas remain/);
+  site.fail(4, 5, 6);
+  site.world.advance(70_000);
+  assert.match(site.ask(leader, 'SET k v'), /NOREPLICAS/);
+  const later = await site.doctor(leader);
+  assert.match(predicted(later, leader), /^Writes may fail/);
+  assert.match(later.findings[0].fix, /does not count members/);
+});
+
 test('a Raft group stops with the zone that has its majority', async () => {
   const site = raft('aab');
   assert.match(predicted(await site.doctor(3), 'zone a'), /^Outage/);

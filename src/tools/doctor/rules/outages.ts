@@ -73,7 +73,7 @@ export function outcomeOf(
   const losesReplica = replicas.some((node) => lost.nodes.includes(node));
   if (losesReplica && primary.state === 'silent') return { text: 'The primary is already down.' };
   const refusal = losesReplica && writeRefusal(primary, survivors(synced, lost).length);
-  if (refusal) return { text: 'Writes fail, because too few replicas remain.', risks: [refusal] };
+  if (refusal) return { text: tooFewReplicas, risks: [refusal] };
   const losesVoter = watchers.some(({ voters }) => voters.some((one) => lost.nodes.includes(one)));
   if (losesVoter && !canElect(watchers, lost)) {
     return { text: 'Sentinel can no longer fail over.', risks: [sentinelQuorum(shard)] };
@@ -85,6 +85,7 @@ export function outcomeOf(
 }
 
 export const continues = 'Service continues.';
+const tooFewReplicas = 'Writes fail, because too few replicas remain.';
 
 function continued(actors: readonly Node[]): Outcome {
   return { text: continues, hope: 'Service may continue.', actors };
@@ -233,22 +234,29 @@ function clusterQuorum(shards: readonly Shard[], lost: Domain): Risk | undefined
   };
 }
 
-/** A member has no ordinary replicas when it becomes the leader. */
-function leaderRefusal(member: Node): Risk | undefined {
-  const risk = writeRefusal(member, 0);
-  const fix = 'Set min-replicas-to-write to 0 on each member. It does not count members.';
-  return risk && { ...risk, fix };
+export const raftMinimumFix =
+  'Set min-replicas-to-write to 0 on each member. It does not count members.';
+
+/** Returns a risk for each of these members that would refuse writes as the leader. */
+function leaderRefusals({ attached }: Shard, members: readonly Node[], lost: Domain): Risk[] {
+  return members
+    .flatMap((node) => writeRefusal(node, survivors(attached?.get(node) ?? [], lost).length) ?? [])
+    .map((risk) => ({ ...risk, fix: raftMinimumFix }));
 }
 
-function raftOutcome({ primary, replicas, synced }: Shard, lost: Domain): Outcome | undefined {
+function raftOutcome(shard: Shard, lost: Domain): Outcome | undefined {
+  const { attached, primary, replicas, synced } = shard;
   const voters = [primary, ...replicas];
   const nodes = voters.filter((node) => lost.nodes.includes(node)).map(({ address }) => address);
-  if (nodes.length === 0) return undefined;
+  const losesReplica = attached?.get(primary)?.some((node) => lost.nodes.includes(node));
+  const refusals = losesReplica ? leaderRefusals(shard, [primary], lost) : [];
+  const refused = refusals.length > 0 ? { text: tooFewReplicas, risks: refusals } : undefined;
+  if (nodes.length === 0) return refused;
   const needed = majorityOf(voters.length);
   const actors = survivors([primary, ...synced], lost).filter(({ state }) => state !== 'silent');
   if (actors.length >= needed) {
-    if (!lost.nodes.includes(primary)) return continued(actors);
-    const risks = actors.flatMap((node) => leaderRefusal(node) ?? []);
+    if (!lost.nodes.includes(primary)) return refused ?? continued(actors);
+    const risks = leaderRefusals(shard, actors, lost);
     if (risks.length > 0) {
       return { text: 'Writes may fail, because the next leader has too few replicas.', risks };
     }

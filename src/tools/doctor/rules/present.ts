@@ -1,7 +1,7 @@
 /** Decides whether the deployment works now. That needs an accepted write on every primary. */
 import { listed } from '../../../common/replies/units.ts';
 import { addressOf, isRaftMember, type Node, upstreamOf } from './node.ts';
-import { unmetMinimum } from './outages.ts';
+import { raftMinimumFix, unmetMinimum } from './outages.ts';
 import type { Present, Risk } from './report.ts';
 import type { Shard } from './shards.ts';
 import type { Survey } from './survey.ts';
@@ -21,8 +21,11 @@ export function writeRisks({ nodes }: Survey, shards: readonly Shard[]): Risk[] 
   return nodes.flatMap((node): Risk[] => {
     const reason = refusalOf(node, shards);
     if (reason === undefined) return [];
+    const hasRaftMinimum = isRaftMember(node) && unmetMinimum(node, 0) !== undefined;
     const fix =
-      fixes.find(([pattern]) => pattern.test(reason))?.[1] ?? 'Read the log of that node.';
+      hasRaftMinimum && reason.startsWith('NOREPLICAS')
+        ? raftMinimumFix
+        : (fixes.find(([pattern]) => pattern.test(reason))?.[1] ?? 'Read the log of that node.');
     const effect = upstreamOf(node) === undefined ? 'Writes fail now' : 'It cannot apply writes';
     return [
       { rule: 'writes', level: 'bad', nodes: [node.address], text: `${effect}: ${reason}.`, fix },

@@ -26,6 +26,8 @@ export interface Shard {
   /** The replicas that could be promoted. */
   readonly candidates: readonly Node[];
   readonly watchers: readonly Watcher[];
+  /** In a Raft group, the ordinary replicas of each voter that are online. */
+  readonly attached?: ReadonlyMap<Node, readonly Node[]>;
 }
 
 /** A Sentinel that monitors a shard. */
@@ -157,6 +159,13 @@ function raftGroups({ at, nodes }: Survey): Shard[] {
     if (primary === undefined) return [];
     const replicas = nodesOf(rows).filter((node) => node !== primary);
     const synced = replicas.filter((node) => up.includes(node));
-    return [{ manager: 'raft', primary, replicas, synced, candidates: synced, watchers: [] }];
+    const online = (node: Node): Node[] =>
+      replicaRows(node)
+        .filter((row) => row.get('state') === 'online')
+        .flatMap((row) => at.get(addressOf(row)) ?? []);
+    const attached = new Map([primary, ...replicas].map((node) => [node, online(node)]));
+    return [
+      { manager: 'raft', primary, replicas, synced, candidates: synced, watchers: [], attached },
+    ];
   });
 }
