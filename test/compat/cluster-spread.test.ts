@@ -99,6 +99,10 @@ async function createSkewed(nodes: readonly Node[]): Promise<void> {
   const zones = zoneOption(nodes, 'xyzxyz');
   await new Tool('create', ...addresses, '--cluster-replicas', '1', ...zones).exits(0);
   await synced(nodes);
+  for (const { client } of nodes) {
+    const replicas = async () => (await client.run('CLUSTER', 'NODES')).match(/\bslave\b/g)?.length;
+    await until('all replicas are known', async () => (await replicas()) === nodes.length / 2);
+  }
 }
 
 /** Increments counters in all shards. The result checks that no increment was lost or repeated. */
