@@ -139,6 +139,25 @@ test('a process that is not the owner keeps them too', { skip: onWindows }, asyn
   for (const key of Object.keys(longWriters)) assert.equal(await db.call('STRLEN', key), 4e6, key);
 });
 
+testModes('an owner that reads the writes only after the exit keeps them', async (t, inline) => {
+  if (process.platform !== 'linux') return t.skip('the socket must hold 40 KB');
+  const directory = scratchDirectory(t);
+  const opening = `await open(directory, { inline: ${inline} }); console.log(''); stay();`;
+  const owner = new Application(t, directory, opening);
+  await owner.line();
+  const code = `const db = await open(directory);
+    await db.call('CLIENT', 'SETNAME', 'writer');
+    process.kill(${owner.child.pid}, 'SIGSTOP');
+    for (let i = 0; i < 20; i++) db.call('APPEND', 'text', 'x'.repeat(2000));
+    process.exit(3);`;
+  const application = new Application(t, directory, code);
+  assert.deepEqual([await application.end(), application.errors], [['3'], '']);
+  owner.child.kill('SIGCONT');
+  await using db = await open(directory);
+  await until(async () => !String(await db.call('CLIENT', 'LIST')).includes('name=writer'));
+  assert.equal(await db.call('STRLEN', 'text'), 40_000);
+});
+
 test('a paused owner does not keep a process from exiting', { skip: onWindows }, async (t) => {
   const directory = scratchDirectory(t);
   const owner = new Application(t, directory, "await open(directory); console.log(''); stay();");

@@ -20,6 +20,7 @@ import type {
 import { halfCloseConformance } from '../../../common/platform/network-half-close.conformance.ts';
 import { on, success, type Trial } from '../../../common/platform/trial.conformance.ts';
 import { nodeClock } from '../clock.ts';
+import { departedPeerConformance } from '../departed-peer.conformance.ts';
 import { halfClosingPeer } from '../half-closing-peer.conformance.ts';
 import { nodeNetwork } from '../network/network.ts';
 import { findSocketInternals } from '../network/socket-internals.ts';
@@ -277,6 +278,7 @@ if (isExpected) {
   for (const [name, make] of Object.entries(all)) {
     networkConformance(`direct sockets, ${name}`, make);
     halfCloseConformance(`direct sockets, ${name}`, make, halfClosingPeer('plain'));
+    departedPeerConformance(`direct sockets, ${name}`, make);
   }
 
   for (const [name, make] of Object.entries({ io_uring: withRing, aio: withAio })) {

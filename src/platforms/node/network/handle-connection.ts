@@ -101,7 +101,7 @@ export class HandleConnection implements Connection, Owner {
 
   #finished(): void {
     this.#isFinished = true;
-    if (this.#isOpen && this.handler.finished !== undefined) {
+    if (this.#isOpen && this.#failure === undefined && this.handler.finished !== undefined) {
       this.handler.finished();
       return;
     }
@@ -176,12 +176,11 @@ export class HandleConnection implements Connection, Owner {
     if (!this.#isDestroyed && this.#isPending(result)) this.handler.cut?.(range);
   }
 
-  /** Tracks an incomplete write. Returns true if it is pending, and false if it failed. */
+  /** Tracks an incomplete write. Returns false if it has closed the connection. */
   #isPending(result: WriteRequest | number): boolean {
     if (typeof result === 'number') {
-      this.#failure = failureOfNumber(result);
-      this.destroy();
-      return false;
+      this.#writeFailed(result);
+      return !this.#isDestroyed;
     }
     this.#writesPending++;
     result.oncomplete = (status) => this.#completed(status);
@@ -191,13 +190,18 @@ export class HandleConnection implements Connection, Owner {
   #completed(status: number): void {
     this.#writesPending--;
     if (this.#isDestroyed) return;
-    if (status !== 0) {
-      this.#failure ??= failureOfNumber(status);
-      this.destroy();
-    } else if (this.#writesPending === 0) {
+    if (status !== 0) this.#writeFailed(status);
+    else if (this.#writesPending === 0) {
       if (this.#isEnding) this.destroy();
       else this.handler.drained();
     }
+  }
+
+  /** See invariant (10) in platform/network.ts. */
+  #writeFailed(status: number): void {
+    this.#failure ??= failureOfNumber(status);
+    if (this.remote.kind === 'unix' && this.#isOpen && !this.#isFinished) this.#writesPending++;
+    else this.destroy();
   }
 
   pause(): void {
@@ -237,7 +241,7 @@ export class HandleConnection implements Connection, Owner {
     if (!this.#isOpen) return;
     const { outbox } = this.#internals;
     if (this.#round === outbox.round) outbox.send();
-    if (this.#writesPending === 0) {
+    if (this.#writesPending === 0 || this.#failure !== undefined) {
       this.destroy();
       return;
     }

@@ -17,6 +17,7 @@ import {
 } from '../../../common/platform/network.ts';
 import { halfCloseConformance } from '../../../common/platform/network-half-close.conformance.ts';
 import { on, success } from '../../../common/platform/trial.conformance.ts';
+import { departedPeerConformance } from '../departed-peer.conformance.ts';
 import { halfClosingPeer } from '../half-closing-peer.conformance.ts';
 import { tlsSettings } from '../tls.testing.ts';
 import { nodeTrial } from '../trial.conformance.ts';
@@ -38,6 +39,7 @@ for (const [name, network, transport] of [
   const make = () => nodeTrial({ network: network() });
   networkConformance(`node network, ${name}`, make);
   halfCloseConformance(`node network, ${name}`, make, halfClosingPeer(transport));
+  if (transport === 'plain') departedPeerConformance(`node network, ${name}`, make);
 }
 
 /** Returns a network that uses TLS for all TCP connections. */

@@ -12,6 +12,8 @@ import { failureOf } from '../failures.ts';
 import { type Inbox, noHandler } from '../inbox.ts';
 import { keepAliveProbes, probeSeconds } from './keep-alive.ts';
 
+type Written = (error?: Error | null) => void;
+
 export class SocketConnection implements Connection {
   handler: ConnectionHandler = noHandler;
   readonly remote: Address;
@@ -39,7 +41,7 @@ export class SocketConnection implements Connection {
     socket.allowHalfOpen = true;
     socket.on('end', () => {
       if (!this.isOpen) return;
-      if (this.handler.finished !== undefined) {
+      if (this.#failure === undefined && this.handler.finished !== undefined) {
         this.handler.finished();
         return;
       }
@@ -49,6 +51,26 @@ export class SocketConnection implements Connection {
       this.#close();
     });
     socket.on('close', () => this.#close());
+    if (unixPath !== '') this.#keepInput();
+  }
+
+  /** Node discards unread input at any error; see invariant (10) in platform/network.ts. */
+  #keepInput(): void {
+    const { socket } = this;
+    const { _write, _writev } = socket;
+    const guard = (done: Written): Written => {
+      return (error) => {
+        if (!error || !this.isOpen || socket.readableEnded) done(error);
+        else this.#failure ??= failureOf(error);
+      };
+    };
+    socket._write = (chunk, encoding, done) => _write.call(socket, chunk, encoding, guard(done));
+    if (_writev) socket._writev = (chunks, done) => _writev.call(socket, chunks, guard(done));
+    // A paused socket reads ahead, and can meet the peer's reset. That input cannot wait.
+    socket.on('error', () => {
+      socket.removeAllListeners('data');
+      for (let bytes = socket.read(); bytes !== null; bytes = socket.read()) this.#receive(bytes);
+    });
   }
 
   /** Starts receiving. The handler must already be set. */
@@ -118,7 +140,7 @@ export class SocketConnection implements Connection {
 
   end(): void {
     if (!this.isOpen) return;
-    if (this.#writesPending === 0) {
+    if (this.#writesPending === 0 || this.#failure !== undefined) {
       this.destroy();
       return;
     }
