@@ -340,6 +340,9 @@ export class Election {
       myself.configEpoch = epoch;
       cluster.log('notice', `configEpoch set to ${epoch} after successful failover`);
     }
+    // The former primary may have voted in this epoch, and a second vote could elect another
+    // winner.
+    cluster.lastVoteEpoch = Math.max(cluster.lastVoteEpoch, epoch);
     this.reset();
     cluster.roles.replacePrimary();
   }
