@@ -24,8 +24,8 @@
  * (9) When the peer stops sending, a handler that implements `finished` gets that call once, after
  *     all of the peer's data. The connection then stays open for writing until the handler calls
  *     `end` or `destroy`, or a write fails. Any other handler gets `closed`.
- * (10) A Unix socket still holds all that its peer sent before it went away. A write that fails
- *     therefore stays pending while that input is received, and `closed` follows the input.
+ * (10) A Unix socket still holds all that its peer sent before it went away. If a write fails, that
+ *     input is received just before `closed`, even if the connection is paused.
  */
 import type { Done, Failure } from './failure.ts';
 

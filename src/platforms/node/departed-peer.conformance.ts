@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import { send, Witness } from '../../common/platform/network.conformance.ts';
+import { pattern, send, Witness } from '../../common/platform/network.conformance.ts';
 import type { Connection, Listening } from '../../common/platform/network.ts';
 import {
   type MakeTrial,
@@ -13,7 +13,7 @@ import {
 } from '../../common/platform/trial.conformance.ts';
 
 /** More than a first read, and less than what a paused `net.Socket` reads ahead. */
-const inputBytes = 40_000;
+const input = pattern(40_000);
 const skip = process.platform !== 'linux' && 'the socket must hold 40 KB';
 
 export function departedPeerConformance(name: string, make: MakeTrial): void {
@@ -40,7 +40,19 @@ export function departedPeerConformance(name: string, make: MakeTrial): void {
     await expectInput(trial, departed);
   });
 
-  define('end closes a connection whose write has failed', async (trial) => {
+  define('input that was read in a batch comes first', async (trial) => {
+    const all = [await depart(trial, () => {}), await depart(trial, () => {})];
+    for (const { connection, witness } of all) {
+      witness.onReceived = (bytes, end) => {
+        for (const byte of bytes.subarray(0, end)) witness.bytes.push(byte);
+        for (const other of all) send(other.connection, 'anybody?');
+      };
+      connection.resume();
+    }
+    for (const departed of all) await expectInput(trial, departed);
+  });
+
+  define('nothing is received after end', async (trial) => {
     const { connection, witness } = await depart(trial, () => {});
     send(connection, 'anybody?');
     connection.end();
@@ -54,7 +66,7 @@ interface Departed {
   readonly witness: Witness;
 }
 
-/** Returns a paused connection whose peer has sent `inputBytes` and closed without reading. */
+/** Returns a paused connection whose peer has sent `input` and closed without reading. */
 async function depart(trial: Trial, before: (connection: Connection) => void): Promise<Departed> {
   const path = `${trial.directory}/socket`;
   const witness = Object.assign(new Witness(), { finished: () => assert.fail('half-open') });
@@ -72,16 +84,13 @@ async function depart(trial: Trial, before: (connection: Connection) => void): P
   close();
   const [connection] = connections;
   before(connection);
-  await new Promise((written) => peer.write(new Uint8Array(inputBytes), written));
+  await new Promise((written) => peer.write(input, written));
   await once(peer.destroy(), 'close');
   return { connection, witness };
 }
 
-async function expectInput(trial: Trial, { connection, witness }: Departed): Promise<void> {
-  // Lets the failure of a pending write arrive while the connection is paused.
-  for (let i = 0; i < 3; i++) await new Promise(setImmediate);
-  connection.resume();
+async function expectInput(trial: Trial, { witness }: Departed): Promise<void> {
   await trial.until(() => witness.isClosed);
-  assert.deepEqual([witness.bytes.length, witness.drains], [inputBytes, 0]);
+  assert.deepEqual(Uint8Array.from(witness.bytes), input);
   assert.notEqual(witness.reasons[0], '');
 }

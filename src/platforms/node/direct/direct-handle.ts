@@ -7,8 +7,8 @@
  *
  * (1) After `close` or `release`, the descriptor is -1 and no callback is called.
  * (2) Ready sockets are read together in a batch, so input may already have been read when
- *     `readStop` is called. That input is saved in `#held`. It is delivered after `readStart`,
- *     before the socket is read again.
+ *     `readStop` is called. That input is saved in `held`. It is delivered after `readStart`,
+ *     before the socket is read again. After `close`, it remains for the owner.
  */
 import { shortReadBytesMax, type TakeShortRead } from '../../../common/platform/network.ts';
 import { keepAliveProbes, probeSeconds } from '../network/keep-alive.ts';
@@ -62,11 +62,12 @@ export class DirectHandle implements Handle {
   writeQueueSize = 0;
   /** The maximum number of bytes that one read may deliver. */
   windowBytes = shortReadBytesMax;
+  /** See (2). */
+  held: Uint8Array | undefined = undefined;
   readonly #sockets: DirectSockets;
   readonly #nodeHandle: Handle | undefined;
   readonly #arrival: Arrival | undefined;
   #isReading = false;
-  #held: Uint8Array | undefined;
   #pending: PendingWrite[] | undefined;
 
   constructor(sockets: DirectSockets, fd: number, origin: Handle | Arrival) {
@@ -84,7 +85,7 @@ export class DirectHandle implements Handle {
 
   readStart(): number {
     this.#isReading = true;
-    if (this.#held !== undefined) this.#sockets.turn.soon(() => this.#deliverHeld());
+    if (this.held !== undefined) this.#sockets.turn.soon(() => this.#deliverHeld());
     return this.#watch();
   }
 
@@ -95,7 +96,7 @@ export class DirectHandle implements Handle {
 
   #watch(): number {
     if (this.fd < 0) return badDescriptor;
-    const reads = this.#isReading && this.#held === undefined ? readable : 0;
+    const reads = this.#isReading && this.held === undefined ? readable : 0;
     const writes = this.#pending === undefined ? 0 : writable;
     const error = this.#sockets.poller.watch(this, reads | writes);
     if (error !== 0) this.#sockets.turn.soon(() => this.#report(error));
@@ -120,7 +121,7 @@ export class DirectHandle implements Handle {
     const end = start + result;
     const isFull = result === shortReadBytesMax - 1;
     if ((this.interest & readable) === 0) {
-      if (result > 0 && this.fd >= 0) this.#held = bytes.slice(start, end);
+      if (result > 0) this.held = bytes.slice(start, end);
     } else if (result <= 0) {
       if (result !== wouldBlock) this.#report(result === 0 ? endOfInput : result);
     } else if (take !== undefined && !isFull) {
@@ -133,9 +134,9 @@ export class DirectHandle implements Handle {
   }
 
   #deliverHeld(): void {
-    const held = this.#held;
+    const held = this.held;
     if (held === undefined || !this.#isReading || this.fd < 0) return;
-    this.#held = undefined;
+    this.held = undefined;
     this.#watch();
     this.#sockets.inbox.bytes.set(held);
     this.#deliver(held.length);
@@ -250,7 +251,7 @@ export class DirectHandle implements Handle {
    * that has already been read would be lost, or if Node cannot open a handle for the socket.
    */
   release(): Handle | undefined {
-    if (this.#held !== undefined || this.#sockets.hasReadAhead(this)) return undefined;
+    if (this.held !== undefined || this.#sockets.hasReadAhead(this)) return undefined;
     const handle = this.#nodeHandle ?? this.#sockets.nodeHandleOf(this.fd);
     if (handle !== undefined) this.#forget();
     return handle;
@@ -272,7 +273,6 @@ export class DirectHandle implements Handle {
   #forget(): void {
     this.#sockets.poller.watch(this, 0);
     this.fd = -1;
-    this.#held = undefined;
     this.#pending = undefined;
   }
 }

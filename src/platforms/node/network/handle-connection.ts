@@ -6,6 +6,7 @@
  * is pending, the connection is in an ending state before it is destroyed. Data is received and
  * writes are accepted only in the open state.
  */
+import { joinBytes } from '../../../common/base/bytes.ts';
 import type { Failure } from '../../../common/platform/failure.ts';
 import type {
   Address,
@@ -25,6 +26,7 @@ import {
   type SocketInternals,
   type WriteRequest,
 } from './socket-internals.ts';
+import { unreadInput } from './unread-input.ts';
 
 /**
  * The maximum size of a write that may be queued in the outbox, which sends the writes of many
@@ -61,6 +63,8 @@ export class HandleConnection implements Connection, Owner {
    */
   #take: TakeShortRead | undefined;
   #failure: Failure | undefined;
+  /** The input that the socket held when a write failed; see (10) in platform/network.ts. */
+  #unread: Uint8Array[] | undefined;
 
   constructor(opened: Handle, internals: SocketInternals, unixPath: string) {
     const handle = internals.direct?.adopt(opened) ?? opened;
@@ -101,7 +105,7 @@ export class HandleConnection implements Connection, Owner {
 
   #finished(): void {
     this.#isFinished = true;
-    if (this.#isOpen && this.#failure === undefined && this.handler.finished !== undefined) {
+    if (this.#isOpen && this.handler.finished !== undefined) {
       this.handler.finished();
       return;
     }
@@ -176,11 +180,11 @@ export class HandleConnection implements Connection, Owner {
     if (!this.#isDestroyed && this.#isPending(result)) this.handler.cut?.(range);
   }
 
-  /** Tracks an incomplete write. Returns false if it has closed the connection. */
+  /** Tracks an incomplete write. Returns true if it is pending, and false if it failed. */
   #isPending(result: WriteRequest | number): boolean {
     if (typeof result === 'number') {
       this.#writeFailed(result);
-      return !this.#isDestroyed;
+      return false;
     }
     this.#writesPending++;
     result.oncomplete = (status) => this.#completed(status);
@@ -197,11 +201,12 @@ export class HandleConnection implements Connection, Owner {
     }
   }
 
-  /** See invariant (10) in platform/network.ts. */
   #writeFailed(status: number): void {
     this.#failure ??= failureOfNumber(status);
-    if (this.remote.kind === 'unix' && this.#isOpen && !this.#isFinished) this.#writesPending++;
-    else this.destroy();
+    const hasInput = this.#isOpen && this.remote.kind === 'unix';
+    const unread = hasInput ? unreadInput(this.descriptor) : undefined;
+    this.destroy();
+    this.#unread = unread;
   }
 
   pause(): void {
@@ -238,10 +243,11 @@ export class HandleConnection implements Connection, Owner {
   }
 
   end(): void {
+    this.#unread = undefined;
     if (!this.#isOpen) return;
     const { outbox } = this.#internals;
     if (this.#round === outbox.round) outbox.send();
-    if (this.#writesPending === 0 || this.#failure !== undefined) {
+    if (this.#writesPending === 0) {
       this.destroy();
       return;
     }
@@ -251,10 +257,23 @@ export class HandleConnection implements Connection, Owner {
   }
 
   destroy(): void {
+    this.#unread = undefined;
     if (this.#isDestroyed) return;
     this.#isOpen = false;
     this.#isDestroyed = true;
-    this.#handle.close(() => this.#reportClosed());
+    this.#handle.close(() => {
+      this.#deliverUnread();
+      this.#reportClosed();
+    });
+  }
+
+  #deliverUnread(): void {
+    const unread = this.#unread;
+    if (unread === undefined) return;
+    this.#unread = undefined;
+    const { held } = this.#handle;
+    const bytes = joinBytes(held === undefined ? unread : [held, ...unread]);
+    if (bytes.length > 0) this.handler.received(bytes, bytes.length);
   }
 
   /**

@@ -11,8 +11,8 @@ import type { Address, Connection, ConnectionHandler } from '../../../common/pla
 import { failureOf } from '../failures.ts';
 import { type Inbox, noHandler } from '../inbox.ts';
 import { keepAliveProbes, probeSeconds } from './keep-alive.ts';
-
-type Written = (error?: Error | null) => void;
+import { descriptorOf } from './socket-internals.ts';
+import { unreadInput } from './unread-input.ts';
 
 export class SocketConnection implements Connection {
   handler: ConnectionHandler = noHandler;
@@ -41,7 +41,7 @@ export class SocketConnection implements Connection {
     socket.allowHalfOpen = true;
     socket.on('end', () => {
       if (!this.isOpen) return;
-      if (this.#failure === undefined && this.handler.finished !== undefined) {
+      if (this.handler.finished !== undefined) {
         this.handler.finished();
         return;
       }
@@ -54,22 +54,20 @@ export class SocketConnection implements Connection {
     if (unixPath !== '') this.#keepInput();
   }
 
-  /** Node discards unread input at any error; see invariant (10) in platform/network.ts. */
+  /** Node discards unread input at any error; see (10) in platform/network.ts. */
   #keepInput(): void {
     const { socket } = this;
-    const { _write, _writev } = socket;
-    const guard = (done: Written): Written => {
-      return (error) => {
-        if (!error || !this.isOpen || socket.readableEnded) done(error);
-        else this.#failure ??= failureOf(error);
-      };
+    const { _destroy } = socket;
+    let unread: Uint8Array[] = [];
+    socket._destroy = (error, done) => {
+      if (error && this.isOpen) unread = unreadInput(descriptorOf(socket));
+      _destroy.call(socket, error, done);
     };
-    socket._write = (chunk, encoding, done) => _write.call(socket, chunk, encoding, guard(done));
-    if (_writev) socket._writev = (chunks, done) => _writev.call(socket, chunks, guard(done));
-    // A paused socket reads ahead, and can meet the peer's reset. That input cannot wait.
-    socket.on('error', () => {
+    socket.once('error', () => {
       socket.removeAllListeners('data');
       for (let bytes = socket.read(); bytes !== null; bytes = socket.read()) this.#receive(bytes);
+      for (const bytes of unread) this.#receive(bytes);
+      this.#close();
     });
   }
 
@@ -81,7 +79,7 @@ export class SocketConnection implements Connection {
   }
 
   /** Copies the data into the shared receive buffer, so that handlers always see one array type. */
-  #receive(received: Buffer): void {
+  #receive(received: Uint8Array): void {
     const { bytes } = this.#inbox;
     for (let at = 0; at < received.length && this.isOpen; at += bytes.length) {
       const piece = received.subarray(at, at + bytes.length);
@@ -140,7 +138,7 @@ export class SocketConnection implements Connection {
 
   end(): void {
     if (!this.isOpen) return;
-    if (this.#writesPending === 0 || this.#failure !== undefined) {
+    if (this.#writesPending === 0) {
       this.destroy();
       return;
     }

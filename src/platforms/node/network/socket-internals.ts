@@ -49,6 +49,8 @@ export interface Handle {
    * Node handle for the same socket. Returns undefined if that is not possible.
    */
   release?(): Handle | undefined;
+  /** Exists only on direct handles: input that has been read, but not delivered. */
+  readonly held?: Uint8Array | undefined;
   /** The remaining methods exist only on TCP handles. */
   setNoDelay?(isOn: boolean): number;
   setKeepAlive?(isOn: boolean, idleSeconds: number, everySeconds: number, probes: number): number;
@@ -296,9 +298,9 @@ export function acceptHandles(server: Server, accepted: (result: Handle | number
   };
 }
 
-/** Returns the descriptor of a listening server, or -1. */
-export function descriptorOf(server: Server): number {
-  return (server as unknown as { _handle: Handle | null })._handle?.fd ?? -1;
+/** Returns the descriptor of a listening server or a socket, or -1. */
+export function descriptorOf(owner: Server | Socket): number {
+  return (owner as unknown as { _handle: Handle | null })._handle?.fd ?? -1;
 }
 
 /**
