@@ -158,6 +158,35 @@ testModes('an owner that reads the writes only after the exit keeps them', async
   assert.equal(await db.call('STRLEN', 'text'), 40_000);
 });
 
+test('an inline owner that exits before it has read the writes keeps them', async (t) => {
+  if (process.platform !== 'linux') return t.skip('the socket must hold 40 KB');
+  const directory = scratchDirectory(t);
+  const opening = `const { readSync } = await import('node:fs');
+    await open(directory, { inline: true });
+    console.log('');
+    await once(stay(), 'data');
+    console.log('busy');
+    process.stdin._handle.setBlocking(true);
+    readSync(0, Buffer.alloc(1));
+    process.exit(3);`;
+  const owner = new Application(t, directory, opening);
+  await owner.line();
+  const code = `const db = await open(directory);
+    console.log(await db.call('PING'));
+    await once(stay(), 'data');
+    for (let i = 0; i < 20; i++) db.call('APPEND', 'text', 'x'.repeat(2000));
+    process.exit(3);`;
+  const application = new Application(t, directory, code);
+  await application.line();
+  owner.child.stdin?.write('\n');
+  await owner.line();
+  for (const one of [application, owner]) {
+    one.child.stdin?.write('\n');
+    assert.deepEqual([await one.end(), one.errors], [['3'], '']);
+  }
+  assert.equal(await runOnce(directory, ['STRLEN', 'text']), 40_000);
+});
+
 test('a paused owner does not keep a process from exiting', { skip: onWindows }, async (t) => {
   const directory = scratchDirectory(t);
   const owner = new Application(t, directory, "await open(directory); console.log(''); stay();");

@@ -1,6 +1,7 @@
 /**
- * Reads the TCP connections of an `inline` server while the process exits. The application may have
- * written to its own `port`, and no iteration of the event loop follows.
+ * Reads the sockets of an `inline` server while the process exits. The application may have written
+ * to its own `port`, or another process to the Unix socket, and no iteration of the event loop
+ * follows.
  *
  * (1) Another process might never stop writing, so the connections take turns for a limited time.
  */
@@ -24,7 +25,7 @@ export function readLastRequests({ clients, engine }: Server): void {
   };
   let unread = [...engine.sessions.values()]
     .flatMap((session) => clients.connectionOf(session) ?? [])
-    .filter(({ descriptor, isUnixSocket }) => descriptor >= 0 && !isUnixSocket);
+    .filter(({ descriptor }) => descriptor >= 0);
   const endUs = engine.monotonicUs() + readingUsMax;
   while (unread.length > 0 && engine.monotonicUs() < endUs) unread = unread.filter(read);
 }
