@@ -158,9 +158,11 @@ testModes('an owner that reads the writes only after the exit keeps them', async
   assert.equal(await db.call('STRLEN', 'text'), 40_000);
 });
 
-test('an inline owner that exits before it has read the writes keeps them', async (t) => {
-  if (process.platform !== 'linux') return t.skip('the socket must hold 40 KB');
-  const directory = scratchDirectory(t);
+/**
+ * Starts an inline owner and an application. `code` runs while the owner is busy, and the owner
+ * exits without reading once `code` has printed a line or ended.
+ */
+async function runBeforeOwnerExits(t: TestContext, directory: string, code: string) {
   const opening = `const { readSync } = await import('node:fs');
     await open(directory, { inline: true });
     console.log('');
@@ -171,20 +173,35 @@ test('an inline owner that exits before it has read the writes keeps them', asyn
     process.exit(3);`;
   const owner = new Application(t, directory, opening);
   await owner.line();
-  const code = `const db = await open(directory);
-    console.log(await db.call('PING'));
-    await once(stay(), 'data');
-    for (let i = 0; i < 20; i++) db.call('APPEND', 'text', 'x'.repeat(2000));
-    process.exit(3);`;
-  const application = new Application(t, directory, code);
+  const connecting = `const db = await open(directory);
+    console.log(await db.call('SET', 'large', Buffer.alloc(1e6)));
+    await once(stay(), 'data');`;
+  const application = new Application(t, directory, `${connecting} ${code}`);
   await application.line();
   owner.child.stdin?.write('\n');
   await owner.line();
-  for (const one of [application, owner]) {
-    one.child.stdin?.write('\n');
-    assert.deepEqual([await one.end(), one.errors], [['3'], '']);
-  }
+  application.child.stdin?.write('\n');
+  await application.line().catch(() => {});
+  owner.child.stdin?.write('\n');
+  assert.deepEqual([await owner.end(), owner.errors], [['3'], '']);
+  return [await application.end(), application.errors];
+}
+
+test('an inline owner that exits runs the writes of a process that has exited', async (t) => {
+  if (process.platform !== 'linux') return t.skip('the socket must hold 40 KB');
+  const directory = scratchDirectory(t);
+  const code = `for (let i = 0; i < 20; i++) db.call('APPEND', 'text', 'x'.repeat(2000));
+    process.exit(3);`;
+  assert.deepEqual(await runBeforeOwnerExits(t, directory, code), [['3'], '']);
   assert.equal(await runOnce(directory, ['STRLEN', 'text']), 40_000);
+});
+
+test("it leaves a live process's commands to the next owner", { skip: onWindows }, async (t) => {
+  const code = `const replies = Promise.all([db.call('GET', 'large'), db.call('INCR', 'n')]);
+    console.log('sent');
+    console.log(String((await replies)[1]));
+    process.exit(3);`;
+  assert.deepEqual(await runBeforeOwnerExits(t, scratchDirectory(t), code), [['3', '1'], '']);
 });
 
 test('a paused owner does not keep a process from exiting', { skip: onWindows }, async (t) => {

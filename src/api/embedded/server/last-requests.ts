@@ -4,8 +4,10 @@
  * follows.
  *
  * (1) Another process might never stop writing, so the connections take turns for a limited time.
+ * (2) A Unix socket is read only if its peer has gone. A live peer might not receive all replies,
+ *     and sends its requests to the next owner instead.
  */
-import { readSync } from 'node:fs';
+import { readSync, writeSync } from 'node:fs';
 import { Failure } from '../../../common/platform/failure.ts';
 import { attempt } from '../../../platforms/node/failures.ts';
 import type { ClientConnection } from '../../../server/clients/connection.ts';
@@ -25,7 +27,15 @@ export function readLastRequests({ clients, engine }: Server): void {
   };
   let unread = [...engine.sessions.values()]
     .flatMap((session) => clients.connectionOf(session) ?? [])
-    .filter(({ descriptor }) => descriptor >= 0);
+    .filter(
+      ({ descriptor, isUnixSocket }) => descriptor >= 0 && (!isUnixSocket || isGone(descriptor)),
+    );
   const endUs = engine.monotonicUs() + readingUsMax;
   while (unread.length > 0 && engine.monotonicUs() < endUs) unread = unread.filter(read);
+}
+
+/** An empty write sends nothing, but fails if the peer has closed the socket. */
+function isGone(descriptor: number): boolean {
+  const result = attempt(() => writeSync(descriptor, ''));
+  return result instanceof Failure && result.code === 'EPIPE';
 }
