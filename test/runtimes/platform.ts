@@ -59,6 +59,15 @@ const failing: Readonly<Record<string, readonly string[]>> = {
     ...codeCache,
     // Deno binds `::` for IPv4 too. The compatibility page says so.
     'IPv6 and IPv4 can listen separately on one port',
+    // Deno cannot read a socket's descriptor. The known faults say so.
+    ...['with socket internals', 'documented sockets'].flatMap((network) =>
+      [
+        'input is received after a write has failed',
+        'input is received after a batched write has failed',
+        'input is received after a pending write has failed',
+        'input that was read in a batch comes first',
+      ].map((title) => `node network, ${network}: ${title} (10)`),
+    ),
     // The tests start a process with Node's options.
     'a callback that throws at the end of a turn does not prevent the others',
     'without a file all lines go to standard output before the process exits',

@@ -91,6 +91,6 @@ async function depart(trial: Trial, before: (connection: Connection) => void): P
 
 async function expectInput(trial: Trial, { witness }: Departed): Promise<void> {
   await trial.until(() => witness.isClosed);
-  assert.deepEqual(Uint8Array.from(witness.bytes), input);
+  assert.ok(Buffer.from(witness.bytes).equals(input), `received ${witness.bytes.length} bytes`);
   assert.notEqual(witness.reasons[0], '');
 }
