@@ -128,7 +128,8 @@ function joinSuccessor(state: State, primary: Primary): HandoverStep | undefined
 
 /** See (4). */
 export function watchCancellation(state: State, primary: Primary): HandoverStep {
-  const isKnown = isFresh(primary);
+  // A reply that shows the handover in progress was sent before FAILOVER ABORT arrived.
+  const isKnown = isFresh(primary) && !readInfo(primary.info ?? '').isFailingOver;
   const isLate = state.nowMs - primary.failoverStateMs > handoverMsMax(state, primary);
   if (isLate || primary.isDown || (isKnown && reportedPrimary(state, primary) === undefined)) {
     return { do: 'abort', reason: 'slave-timeout' };

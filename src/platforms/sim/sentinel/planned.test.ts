@@ -149,6 +149,30 @@ for (const isCompleted of [true, false]) {
   });
 }
 
+test('a late INFO reply from before the cancellation does not hide a completed handover', () => {
+  const group = pairWith([]);
+  const [old, successor] = group.servers;
+  const [{ machine: sentinel }] = group.sentinels;
+  const { wire } = group.world;
+  requestFailover(group);
+  group.until(() => old.server?.replication.link?.hasSentPsync === true);
+  successor.machine.pause();
+  group.advance(500);
+  // The reply to one INFO is delayed, and so are FAILOVER ABORT and the INFO that follows it.
+  wire.cut(old.machine, sentinel);
+  group.advance(150);
+  wire.cut(sentinel, old.machine);
+  group.advance(1500);
+  successor.machine.resume();
+  group.until(() => successor.isPrimary);
+  wire.heal(old.machine, sentinel);
+  group.advance(1000);
+  wire.healAll();
+  group.until(() => /-failover-abort|\+switch-master/.test(logOf(group)), 3_000_000);
+  assert.equal(old.isPrimary, false);
+  assert.doesNotMatch(logOf(group), /-failover-abort/);
+});
+
 test('a Sentinel does not mistake its own stall for a hung primary', () => {
   const group = pairWith([noFailover]);
   const [{ machine }] = group.sentinels;
