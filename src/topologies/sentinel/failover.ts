@@ -393,7 +393,7 @@ function perform(state: State, primary: Primary, step: HandoverStep): void {
       state.ask(primary, 'none', 'FAILOVER', 'ABORT');
       primary.handover = 'cancelled';
       primary.promisedMs = state.nowMs;
-      // The replica may still promote itself although the primary accepts writes again.
+      // The replica may have promoted itself although the primary accepts writes again.
       primary.promoted = undefined;
       enter(state, primary, 'select_slave');
       return;

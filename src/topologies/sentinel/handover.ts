@@ -18,8 +18,10 @@
  *     expressed on the primary's own clock, so that it does not hand over after we have given up.
  * (3) If another failover is already in progress on the primary, this Sentinel adopts the result of
  *     that failover.
- * (4) FAILOVER ABORT can arrive after the handover has completed. A promised handover that takes
- *     too long is therefore `cancelled` until the primary has reported which role it has.
+ * (4) During a promised handover, a silent replica may have become a primary. Like any primary, it
+ *     is given up only once it is marked as down or refuses connections.
+ * (5) FAILOVER ABORT can arrive after the handover has completed. The handover is therefore
+ *     `cancelled` until the primary has reported which role it has, or is marked as down.
  */
 import { chooseReplica, isCandidate } from './choose-replica.ts';
 import { askInfoNow } from './health.ts';
@@ -56,7 +58,7 @@ export type HandoverStep =
    * result. `hangs` is true if `leader` is silent and has not confirmed its promotion.
    */
   | { readonly do: 'join'; readonly leader: Replica; readonly hangs: boolean }
-  /** See (4). */
+  /** See (5). */
   | { readonly do: 'cancel' }
   /** Fall back to an ordinary failover. */
   | { readonly do: 'skipHandover'; readonly reason: string }
@@ -126,17 +128,19 @@ function joinSuccessor(state: State, primary: Primary): HandoverStep | undefined
   return silent && { do: 'join', leader: silent, hangs: true };
 }
 
-/** See (4). */
+/** See (5). */
 export function watchCancellation(state: State, primary: Primary): HandoverStep {
   // A reply that shows the handover in progress was sent before FAILOVER ABORT arrived.
   const isKnown = isFresh(primary) && !readInfo(primary.info ?? '').isFailingOver;
-  const isLate = state.nowMs - primary.failoverStateMs > handoverMsMax(state, primary);
+  const join = isKnown ? joinSuccessor(state, primary) : undefined;
+  if (join !== undefined) return join;
+  const askedAfterMs = primary.infoAskedMs - primary.failoverStateMs;
+  const isLate = hasAnswered(primary) && askedAfterMs > handoverMsMax(state, primary);
   if (isLate || primary.isDown || (isKnown && reportedPrimary(state, primary) === undefined)) {
     return { do: 'abort', reason: 'slave-timeout' };
   }
-  const join = isKnown ? joinSuccessor(state, primary) : undefined;
-  if (join === undefined) askAgain(state, primary);
-  return join ?? wait;
+  askAgain(state, primary);
+  return wait;
 }
 
 function awaitsReplicas(state: State, { attemptSinceMs, replicas }: Primary): boolean {
@@ -179,7 +183,8 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
     return { do: 'join', leader: promoted, hangs: true };
   }
   const isLate = state.nowMs - failoverStateMs > 2 * handoverMsMax(state, primary);
-  if (isSilent || isLate) return { do: 'cancel' };
+  // See (4).
+  if (isSilent ? promoted.isDown || promoted.contact.isRefused : isLate) return { do: 'cancel' };
   if (!isFresh(primary)) return wait;
   const { failoverError, isFailingOver, role } = readInfo(primary.info ?? '');
   if (failoverError !== undefined) return { do: 'failed', reason: failoverError };

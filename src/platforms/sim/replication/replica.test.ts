@@ -287,6 +287,22 @@ test('the primary stays a replica if the target may have taken over', () => {
   assert.equal(stateOf(primary), 'failover-in-progress');
 });
 
+test('a stalled target does not take over after the failover has been aborted', () => {
+  const pair = new Pair();
+  const { primary, replica } = pair;
+  primary.client.ask('FAILOVER');
+  pair.until(() => primary.server.replication.link?.hasSentPsync === true);
+  replica.machine.pause();
+  pair.advance(1);
+  assert.equal(primary.client.ask('FAILOVER', 'ABORT'), 'OK');
+  assert.equal(primary.client.ask('SET', 'k', 'v'), 'OK');
+  pair.advance(1);
+  replica.machine.resume();
+  pair.advance(3);
+  assert.equal(replica.server.replication.isReplica, true);
+  assert.equal(replica.client.ask('GET', 'k'), 'v');
+});
+
 test('a write blocked by a failover is refused if it succeeds, and runs if it is aborted', () => {
   for (const isAborted of [true, false]) {
     const pair = new Pair();

@@ -1,6 +1,7 @@
 /** Planned failovers between servers whose configurations differ. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { silenceMs } from '../../../topologies/sentinel/health.ts';
 import { textOf } from '../answer.ts';
 import { RequestClient } from '../request-client.ts';
 import { serverPort } from '../simulation.ts';
@@ -124,28 +125,69 @@ for (const method of ['FAILOVER', 'CLIENT PAUSE']) {
   });
 }
 
-for (const isCompleted of [true, false]) {
-  const when = isCompleted ? 'after' : 'before';
-  test(`Sentinel names the real primary if its cancellation arrives ${when} the handover`, () => {
+/** Starts a handover, and stalls the replica just before it reads the request to take over. */
+function stallSuccessor(group: Group): void {
+  const [old, successor] = group.servers;
+  requestFailover(group);
+  group.until(() => old.server?.replication.link?.hasSentPsync === true);
+  successor.machine.pause();
+}
+
+function hasEnded(group: Group): boolean {
+  return /-failover-abort|\+switch-master/.test(logOf(group));
+}
+
+test('a primary does not take writes again while its silent successor may have taken over', () => {
+  const group = pairWith([]);
+  const [old, successor] = group.servers;
+  stallSuccessor(group);
+  for (const { machine } of [old, ...group.sentinels])
+    group.world.wire.cut(successor.machine, machine);
+  successor.machine.resume();
+  group.advance(25_000);
+  assert.deepEqual([old.isPrimary, successor.isPrimary], [false, true]);
+  group.world.wire.healAll();
+  group.until(() => group.isAgreed(), 10_000_000);
+  assert.doesNotMatch(logOf(group), /-failover-abort/);
+});
+
+test('a successor that stalls until the handover is aborted does not take over afterwards', () => {
+  const group = pairWith([]);
+  const [old, successor] = group.servers;
+  stallSuccessor(group);
+  group.until(() => hasEnded(group), 32_000_000);
+  assert.equal(old.isPrimary, true);
+  successor.machine.resume();
+  group.until(
+    () => successor.isPrimary || successor.server?.replication.id === old.server?.replication.id,
+  );
+  assert.equal(successor.isPrimary, false);
+});
+
+test('a handover is aborted within two seconds if the successor dies', () => {
+  const group = pairWith([]);
+  const [old, successor] = group.servers;
+  stallSuccessor(group);
+  successor.machine.stop();
+  group.until(() => hasEnded(group), 2_000_000);
+  assert.equal(old.isPrimary, true);
+});
+
+for (const delayMs of [1000, 15_000]) {
+  test(`Sentinel adopts a handover that ends while FAILOVER ABORT is ${delayMs} ms late`, () => {
     const group = pairWith([]);
     const [old, successor] = group.servers;
-    const writer = startWriter(group);
-    requestFailover(group);
-    group.until(() => old.server?.replication.link?.hasSentPsync === true);
-    successor.machine.pause();
-    group.world.wire.cut(successor.machine, group.sentinels[0].machine);
-    group.advance(isCompleted ? 550 : 850);
-    old.machine.pause();
+    const [{ machine: sentinel }] = group.sentinels;
+    const { wire } = group.world;
+    stallSuccessor(group);
+    group.until(() => logOf(group).includes('+sdown slave'));
+    wire.cut(sentinel, old.machine);
     successor.machine.resume();
-    group.advance(400);
-    old.machine.resume();
-    group.world.wire.healAll();
-    group.until(() => /-failover-abort|\+switch-master/.test(logOf(group)), 3_000_000);
-    group.advance(100);
-    assert.equal(old.isPrimary, !isCompleted);
-    assert.equal(logOf(group).includes('+switch-master'), isCompleted);
-    const keys = (isCompleted ? successor : old).server?.engine.keyspace.databases[0].size ?? 0;
-    assert.ok(keys >= writer.acknowledged);
+    group.advance(delayMs);
+    wire.healAll();
+    group.until(() => hasEnded(group), 3_000_000);
+    assert.deepEqual([old.isPrimary, successor.isPrimary], [false, true]);
+    assert.doesNotMatch(logOf(group), /-failover-abort/);
   });
 }
 
@@ -154,10 +196,11 @@ test('a late INFO reply from before the cancellation does not hide a completed h
   const [old, successor] = group.servers;
   const [{ machine: sentinel }] = group.sentinels;
   const { wire } = group.world;
-  requestFailover(group);
-  group.until(() => old.server?.replication.link?.hasSentPsync === true);
-  successor.machine.pause();
-  group.advance(500);
+  stallSuccessor(group);
+  const state = group.sentinels[0].node?.sentinel.state;
+  const promoted = state?.primaries.get(primaryName)?.promoted;
+  assert(state !== undefined && promoted !== undefined);
+  group.until(() => silenceMs(state, promoted) > 29_700);
   // The reply to one INFO is delayed, and so are FAILOVER ABORT and the INFO that follows it.
   wire.cut(old.machine, sentinel);
   group.advance(150);
@@ -168,7 +211,7 @@ test('a late INFO reply from before the cancellation does not hide a completed h
   wire.heal(old.machine, sentinel);
   group.advance(1000);
   wire.healAll();
-  group.until(() => /-failover-abort|\+switch-master/.test(logOf(group)), 3_000_000);
+  group.until(() => hasEnded(group), 3_000_000);
   assert.equal(old.isPrimary, false);
   assert.doesNotMatch(logOf(group), /-failover-abort/);
 });

@@ -2,6 +2,7 @@
 import { parseInt64 } from '../../../common/base/number.ts';
 import type { Args } from '../../../database/engine/args.ts';
 import { isSentinel } from '../../../database/engine/clients/sentinel-client.ts';
+import type { Command } from '../../../database/engine/command.ts';
 import { type CommandDefinition, family } from '../../../database/engine/command.ts';
 import type { Context } from '../../../database/engine/context.ts';
 import { fail, replyErrors } from '../../../database/engine/reply-error.ts';
@@ -56,6 +57,11 @@ export interface ReplicationMachine {
   /** Returns false if no failover is in progress. */
   abortFailover(): boolean;
   readonly isFailingOver: boolean;
+  /**
+   * A primary that aborts its failover closes the connection. Makes a new PSYNC FAILOVER wait until
+   * such a close would have been read, and returns false once it has waited.
+   */
+  delaysTakeover(session: Session, command: Command): boolean;
   /**
    * Handles PSYNC FAILOVER, with which our primary asks us to take over. `id` is the replication ID
    * in the request. Returns an error reply if we refuse.
@@ -219,9 +225,10 @@ function groupReplicaOf(ctx: Context, source: GroupSource | undefined): void {
 }
 
 /** PSYNC replicationid offset [FAILOVER] */
-function psync({ args, session }: Context, machine: ReplicationMachine): void {
+function psync({ args, command, session }: Context, machine: ReplicationMachine): void {
   if (session.isReplica) return;
   if (args.count > 3 && args.is(3, 'failover')) {
+    if (machine.delaysTakeover(session, command)) return;
     const refusal = machine.takeOver(session, args.text(1));
     if (refusal !== undefined) fail(refusal);
   }

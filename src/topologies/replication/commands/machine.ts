@@ -1,6 +1,7 @@
 /** The server operations behind the replication commands, such as REPLICAOF, PSYNC and WAIT. */
 import { asciiLower } from '../../../common/base/ascii.ts';
 import { isSentinel } from '../../../database/engine/clients/sentinel-client.ts';
+import type { Command } from '../../../database/engine/command.ts';
 import type { Session } from '../../../database/engine/session.ts';
 import type { GroupSource } from '../group-source.ts';
 import { isSameId } from '../history.ts';
@@ -10,6 +11,9 @@ import type { Preferences } from '../primary/preferences.ts';
 import type { Replication } from '../replication.ts';
 import type { RollbackState } from '../restart/rollback.ts';
 import type { DiskRequirement, ReplicationMachine, RoleReply } from './commands.ts';
+
+/** Long enough for an I/O thread to report a close that has already arrived. */
+const takeoverDelayMs = 10;
 
 export class ServerReplication implements ReplicationMachine {
   readonly #server: () => ReplicationHost;
@@ -97,6 +101,18 @@ export class ServerReplication implements ReplicationMachine {
 
   get isFailingOver(): boolean {
     return !this.#replication.handover.failover.isIdle;
+  }
+
+  delaysTakeover(session: Session, command: Command): boolean {
+    const server = this.#server();
+    const { waits } = server.engine;
+    const { clock } = server.platform;
+    if (!this.isReplica || waits.resuming?.reason === 'takeover') return false;
+    const wait = waits.begin(session, command, 'takeover');
+    const resume = (): void => server.event(() => waits.retryOne(wait));
+    // After a stall, timers run before the sockets are read.
+    clock.after(takeoverDelayMs, () => clock.soon(resume));
+    return true;
   }
 
   takeOver(session: Session, id: string): string | undefined {
