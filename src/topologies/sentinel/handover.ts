@@ -131,11 +131,14 @@ function joinSuccessor(state: State, primary: Primary): HandoverStep | undefined
 /** See (5). */
 export function watchCancellation(state: State, primary: Primary): HandoverStep {
   // A reply that shows the handover in progress was sent before FAILOVER ABORT arrived.
-  const isKnown = isFresh(primary) && !readInfo(primary.info ?? '').isFailingOver;
+  const { isFailingOver } = readInfo(primary.info ?? '');
+  const isKnown = isFresh(primary) && !isFailingOver;
   const join = isKnown ? joinSuccessor(state, primary) : undefined;
   if (join !== undefined) return join;
   const askedAfterMs = primary.infoAskedMs - primary.failoverStateMs;
   const isLate = hasAnswered(primary) && askedAfterMs > handoverMsMax(state, primary);
+  // FAILOVER ABORT was lost with its connection.
+  if (isLate && isFailingOver && !primary.isDown) return { do: 'cancel' };
   if (isLate || primary.isDown || (isKnown && reportedPrimary(state, primary) === undefined)) {
     return { do: 'abort', reason: 'slave-timeout' };
   }
@@ -182,7 +185,10 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
   if (isSilent && isFresh(primary) && silentLeader(state, primary) === promoted) {
     return { do: 'join', leader: promoted, hangs: true };
   }
-  const isLate = state.nowMs - failoverStateMs > 2 * handoverMsMax(state, primary);
+  // A server that has just resumed needs time to complete the handover.
+  if (isSilent) primary.silentMs = state.nowMs;
+  const sinceMs = Math.max(failoverStateMs, primary.silentMs, state.resumedMs);
+  const isLate = state.nowMs - sinceMs > 2 * handoverMsMax(state, primary);
   // See (4).
   if (isSilent ? promoted.isDown || promoted.contact.isRefused : isLate) return { do: 'cancel' };
   if (!isFresh(primary)) return wait;

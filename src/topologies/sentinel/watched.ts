@@ -191,7 +191,7 @@ export class Primary extends DataServer {
   /** The error with which the primary last refused a handover. */
   refusal = '';
   refusedMs = 0;
-  /** When a handover last had to wait for the primary to answer. */
+  /** When a handover last had to wait for the primary or its successor to answer. */
   silentMs = 0;
   /** The primary's wall-clock time minus this Sentinel's `nowMs`. */
   clockAheadMs = 0;

@@ -260,6 +260,7 @@ export class Waits {
   retryOne(wait: Wait): void {
     const { runQueue, scheduler } = this.#engine;
     const { session, ticket } = wait;
+    if (session.blocked !== wait) return;
     if (session.leftBy !== undefined && scheduler.slicesCommands) {
       wait.job ??= runQueue.add(session, ticket, { run: () => this.resume(wait) });
     } else {

@@ -301,6 +301,7 @@ test('a stalled target does not take over after the failover has been aborted', 
   pair.advance(3);
   assert.equal(replica.server.replication.isReplica, true);
   assert.equal(replica.client.ask('GET', 'k'), 'v');
+  assert.ok(replica.server.engine.runQueue.isEmpty);
 });
 
 test('a write blocked by a failover is refused if it succeeds, and runs if it is aborted', () => {

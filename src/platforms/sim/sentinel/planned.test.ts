@@ -164,6 +164,36 @@ test('a successor that stalls until the handover is aborted does not take over a
   assert.equal(successor.isPrimary, false);
 });
 
+test('a successor that resumes just before it is marked as down completes the handover', () => {
+  const group = pairWith([]);
+  const [old, successor] = group.servers;
+  stallSuccessor(group);
+  // The successor answers Sentinel before the request to take over reaches it.
+  group.world.wire.cut(old.machine, successor.machine);
+  group.advance(25_000);
+  successor.machine.resume();
+  group.advance(1000);
+  group.world.wire.healAll();
+  group.until(() => hasEnded(group), 3_000_000);
+  assert.doesNotMatch(logOf(group), /-failover-abort/);
+});
+
+test('a FAILOVER ABORT that is lost with its connection is sent again', () => {
+  const group = pairWith([]);
+  const [old] = group.servers;
+  const [{ machine: sentinel }] = group.sentinels;
+  stallSuccessor(group);
+  group.until(() => logOf(group).includes('+sdown slave'));
+  group.world.wire.cut(sentinel, old.machine);
+  group.advance(300);
+  group.order(old.machine, serverPort, ['CLIENT', 'KILL', 'TYPE', 'normal']);
+  group.advance(100);
+  group.world.wire.healAll();
+  group.advance(1000);
+  assert.equal(old.isPrimary, false);
+  group.until(() => old.isPrimary, 6_000_000);
+});
+
 test('a handover is aborted within two seconds if the successor dies', () => {
   const group = pairWith([]);
   const [old, successor] = group.servers;
