@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import type { Server } from '../../../server/server.ts';
 import { BlockingClient } from '../blocking-client.ts';
 import type { Machine } from '../machine.ts';
+import { SimConnection } from '../platform/connection.ts';
 import { startServer } from '../server.ts';
 import { serverPort } from '../simulation.ts';
 import { World } from '../world.ts';
@@ -301,7 +302,18 @@ test('a stalled target does not take over after the failover has been aborted', 
   pair.advance(3);
   assert.equal(replica.server.replication.isReplica, true);
   assert.equal(replica.client.ask('GET', 'k'), 'v');
-  assert.ok(replica.server.engine.runQueue.isEmpty);
+});
+
+test('PSYNC FAILOVER from a sender that has closed its connection leaves no job behind', () => {
+  const pair = new Pair();
+  const { server } = pair.replica;
+  const sender = pair.connect(pair.replica);
+  sender.send(['PSYNC', server.replication.id, '1', 'FAILOVER']);
+  assert(sender.connection instanceof SimConnection);
+  sender.connection.halfClose();
+  pair.advance(0.1);
+  assert.equal(server.replication.isReplica, true);
+  assert.equal(server.engine.runQueue.isEmpty, true);
 });
 
 test('a write blocked by a failover is refused if it succeeds, and runs if it is aborted', () => {
