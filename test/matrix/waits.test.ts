@@ -373,9 +373,10 @@ for (const [name, reason] of Object.entries(reasons)) {
 }
 
 test('every reason is crossed with the events', () => {
-  // A handover needs a cluster, and is of the same kind as a pause.
-  assert.deepEqual(waitKinds.handover, waitKinds.pause);
-  assert.deepEqual([...Object.keys(reasons), 'handover'].sort(), Object.keys(waitKinds).sort());
+  // A handover needs a cluster, and only PSYNC FAILOVER waits for a takeover. Both are pauses.
+  const others = ['handover', 'takeover'] as const;
+  for (const name of others) assert.deepEqual(waitKinds[name], waitKinds.pause);
+  assert.deepEqual([...Object.keys(reasons), ...others].sort(), Object.keys(waitKinds).sort());
 });
 
 /** The writes of three clients, which all set `m1` or `count` to the client's name. */
