@@ -72,7 +72,12 @@ describe('skipped tests', () => {
 test('every simulated world counts, and a run that died is a failure', () => {
   const log =
     '2 clusters, 0 failed: 1 elections\nseed 3\nviolation of I1: two\n5 seeds, 1 failed\n';
-  assert.deepEqual(countSeeds(log, 1), { passed: 6, failed: 1, skipped: 0, notes: [] });
+  const notes = ['seed 3', 'violation of I1: two'];
+  assert.deepEqual(countSeeds(log, 1), { passed: 6, failed: 1, skipped: 0, notes });
+  assert.deepEqual(countSeeds('shards exited with status 139\n2 seeds, 0 failed\n', 1).notes, [
+    'shards exited with status 139',
+    'exited with status 1',
+  ]);
   assert.deepEqual(countSeeds('2 seeds, 0 failed\n', 0), {
     passed: 2,
     failed: 0,

@@ -92,7 +92,9 @@ export function countSeeds(log: string, status: number): Count {
     seeds += Number(all);
     failed += Number(bad);
   }
-  const count = { passed: seeds - failed, failed, skipped: 0, notes: [] };
+  // The other lines name a failed seed, or show why a run ended without its totals.
+  const notes = log.split('\n').filter((line) => !/^(?:\d+ (?:seeds|clusters), |\s*$)/.test(line));
+  const count = { passed: seeds - failed, failed, skipped: 0, notes };
   return status === 0 || failed > 0 ? count : withFailure(count, exitNote(status));
 }
 
