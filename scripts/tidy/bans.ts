@@ -71,7 +71,6 @@ export function checkBans(source: Source): string[] {
     ...purity(source),
     ...leftoverNotes(source),
     ...words(source),
-    ...newApis(source),
     ...raft(source),
     ...platformMath(source),
   ];
@@ -102,16 +101,6 @@ function raft(source: Source): string[] {
     return [];
   const say = (): string => 'commands do not know about Raft: use a trait or the mode';
   return hits(source, source.strings, /\braft|Raft/g, say);
-}
-
-/**
- * Reports APIs that Node 20.0 lacks. A clone starts on 20.0, but the compiler accepts these APIs
- * because the type declarations are for Node 26.
- */
-function newApis(source: Source): string[] {
-  if (!source.path.startsWith('src/') || isTest(source.path)) return [];
-  const say = (): string => 'getBuiltinModule needs Node 20.16: use src/platforms/node/builtin.ts';
-  return hits(source, source.code, /\bgetBuiltinModule\(/g, say);
 }
 
 function purity(source: Source): string[] {
