@@ -4,7 +4,7 @@
 #   build-released.sh DEST             creates DEST/dist/package
 #   build-released.sh --is-possible    succeeds if the history has the previous release
 #
-# The release's own sources and bundler are used, with this checkout's compiler and libraries. That
+# The release's own sources and bundler are used, with this checkout's libraries. That
 # takes seconds, where its own `npm ci` takes minutes.
 set -eu
 dest=${1:?usage: build-released.sh DEST}
@@ -15,5 +15,4 @@ mkdir -p "$dest"
 git -C "$root" archive "$released" | tar -x -C "$dest"
 cd "$dest"
 ln -s "$root/node_modules" node_modules
-cp "$root/scripts/run.js" scripts/
-node scripts/run.js scripts/bundle.ts
+npm run -s bundle

@@ -1,8 +1,8 @@
 /**
  * Measures how a backup's age affects its server, and a restore from a distant bucket.
  *
- *   node dist/bench/backup-history.js bucket|directory [HOURS] [SERVER-SCRIPT]
- *   node dist/bench/backup-history.js restore [SECONDS] [SERVER-SCRIPT]
+ *   node bench/backup-history.ts bucket|directory [HOURS] [SERVER-SCRIPT]
+ *   node bench/backup-history.ts restore [SECONDS] [SERVER-SCRIPT]
  *
  * The history has one change file per second. `directory` really creates them, as hard links. The
  * history is stored as version 0.3.0 leaves it, so the first server has to index or archive it.

@@ -3,7 +3,7 @@
  * and the time until every slot is served again after one of three zones has gone silent. It runs
  * the nodes' state machines in virtual time, with 1 ms links and 10 ms fsyncs.
  *
- *   node scripts/run.js bench/cluster-size.ts [--node-timeout MS] [--no-failover] [SIZE...]
+ *   node bench/cluster-size.ts [--node-timeout MS] [--no-failover] [SIZE...]
  *
  * 1,000 nodes take about ten minutes, and need NODE_OPTIONS=--max-old-space-size=8000.
  *

@@ -1,7 +1,7 @@
 /**
  * Compares Starling's CPU time per operation with that of Redis and Valkey.
  *
- *   node dist/bench/cpu.js traffic|aof|cold|vectors|commands [--rows TEXT] [--peer WORDS]
+ *   node bench/cpu.ts traffic|aof|cold|vectors|commands [--rows TEXT] [--peer WORDS]
  *
  * `--rows` selects the rows whose names contain the text; for vectors, the kind of data. `--peer`
  * names a program to compare with instead, such as `node

@@ -3,7 +3,7 @@
  * `startServer()`, and ioredis alone on canned replies. Each round starts new processes. All use
  * ioredis 5, which ioredis-mock needs. It takes about 90 s.
  *
- *   node dist/bench/drop-in.js [--cpu] [WORD]    --cpu: the client's CPU time; WORD: commands, jest
+ *   node bench/drop-in.ts [--cpu] [WORD]    --cpu: the client's CPU time; WORD: commands, jest
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

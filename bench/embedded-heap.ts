@@ -3,22 +3,22 @@
  * and then works, with no database, with one on a thread, with an inline one, and with the test
  * kit's server. The memory limit, which needs Linux and root, leaves 136 MB besides the heap.
  *
- *   node dist/bench/embedded-heap.js [MEGABYTES]...   the heaps; by default 20, 120 and 500
+ *   node bench/embedded-heap.ts [MEGABYTES]...   the heaps; by default 20, 120 and 500
  *     --modes none,thread,inline,kit                  by default, the first three
  *     --node PATH                                     the application's Node.js
  *     --package DIRECTORY                             another build's dist/package
  */
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { bundleIfOld } from '../scripts/bundle.ts';
 import { table } from './harness/report.ts';
 import { temporaryDirectory } from './harness/server.ts';
 import { limited } from './peak-memory/cache.ts';
 
-const cwd = fileURLToPath(new URL('../..', import.meta.url));
-const ownPackage = fileURLToPath(new URL('../package', import.meta.url));
+const cwd = join(import.meta.dirname, '..');
+const ownPackage = join(import.meta.dirname, '../dist/package');
 const { positionals, values: options } = parseArgs({
   allowPositionals: true,
   options: {

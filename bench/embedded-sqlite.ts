@@ -5,7 +5,6 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
 import type { open as Open } from '../src/api/embedded/index.ts';
 import { record, sized } from './figures/measurement.ts';
@@ -51,7 +50,7 @@ export async function sqliteRows(open: typeof Open): Promise<string[][]> {
 }
 
 function firstWriteRows(): string[][] {
-  const cwd = fileURLToPath(new URL('../..', import.meta.url));
+  const cwd = join(import.meta.dirname, '..');
   const time = (work: string): number => {
     const directory = temporaryDirectory();
     const code = `const startMs = performance.now(); ${work}

@@ -2,14 +2,13 @@
  * Measures `starling/embedded` against its targets, beside Redis over loopback. Both servers write
  * an AOF with `appendfsync everysec`, and neither is pinned to a core. It takes about 150 s.
  *
- *   node dist/bench/embedded.js [REDIS-SERVER]       default: $STARLING_REDIS_LATEST, redis-server
+ *   node bench/embedded.ts [REDIS-SERVER]       default: $STARLING_REDIS_LATEST, redis-server
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
 import { bundleIfOld } from '../scripts/bundle.ts';
 import { sqliteRows } from './embedded-sqlite.ts';
@@ -35,7 +34,7 @@ const firstOpen = `
 
 /** Times the import and `open` in new processes. */
 function openRows(entry: string, suffix = '', env = process.env): string[][] {
-  const cwd = fileURLToPath(new URL('../..', import.meta.url));
+  const cwd = join(import.meta.dirname, '..');
   const samples = Array.from({ length: 9 }, (): number[] => {
     const directory = temporaryDirectory();
     const args = ['--input-type=module', '-e', firstOpen, directory, entry];
@@ -60,7 +59,7 @@ function openRows(entry: string, suffix = '', env = process.env): string[][] {
 function uncachedRows(): string[][] {
   const copy = temporaryDirectory();
   const filter = (path: string): boolean => !path.endsWith('.cache');
-  cpSync(new URL('../package', import.meta.url), copy, { filter, recursive: true });
+  cpSync(new URL('../dist/package', import.meta.url), copy, { filter, recursive: true });
   const rows = openRows(join(copy, 'embedded.js'), ', no cache', {
     ...process.env,
     STARLING_CACHE_DIR: 'off',

@@ -2,7 +2,7 @@
  * Compares the CPU time of every command with that of Redis, at a small and a large size. Ranks the
  * calls by the time lost, and lists those that grow faster than their documented complexity.
  *
- *   node dist/bench/every-command.js [FAMILY...]
+ *   node bench/every-command.ts [FAMILY...]
  *     --match REGEXP     only the inputs with a step that matches, such as '^XRANGE'
  *     --size N           the large size; 10,000 elements by default
  *     --effort N         multiplies the time for warming up and measuring

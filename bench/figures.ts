@@ -12,7 +12,6 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { compareRuns, verdicts } from './figures/agreement.ts';
 import { chartOf } from './figures/chart.ts';
@@ -23,7 +22,7 @@ import { type Section, sections } from './figures/sections.ts';
 import { usualPeers } from './harness/peers.ts';
 import { isPinned, peerVersion, temporaryDirectory } from './harness/server.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 const published = {
   results: 'bench/results',
   sizing: 'bench/results/sizing.md',
@@ -107,7 +106,7 @@ function measure({ id, program: [name, ...args] }: Section): Measurement[] | und
   const directory = temporaryDirectory();
   const samples = join(directory, 'samples');
   const startMs = performance.now();
-  const { status } = spawnSync(process.execPath, [join(root, `dist/bench/${name}.js`), ...args], {
+  const { status } = spawnSync(process.execPath, [join(root, `bench/${name}.ts`), ...args], {
     env: { ...process.env, BENCH_SAMPLES: samples },
     stdio: 'inherit',
     timeout: sectionMsMax,

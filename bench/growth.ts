@@ -2,7 +2,7 @@
  * Grows each dimension of the server's state by ten, such as its clients or a stream's groups, and
  * compares the CPU time of the related commands with that of Redis.
  *
- *   node dist/bench/growth.js [DIMENSION...]      regular expressions; by default, all dimensions
+ *   node bench/growth.ts [DIMENSION...]      regular expressions; by default, all dimensions
  *     --match REGEXP     only the probes that match, such as '^INFO'
  *     --quick            fewer runs, and a third of the connections
  *     --all              print every result, not only the findings

@@ -2,7 +2,7 @@
  * Measures the main thread's CPU time per request with I/O threads, and compares it with that of a
  * server without them, for both network backends.
  *
- *   node dist/bench/io-threads.js [TEXT]       only the rows whose names contain the text
+ *   node bench/io-threads.ts [TEXT]       only the rows whose names contain the text
  *
  * All threads of a server run on core 0, away from the client, so throughput means nothing. They
  * run under `chrt --batch`, so that a thread that is woken does not preempt the thread that woke

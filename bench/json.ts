@@ -3,7 +3,7 @@
  * module, which stores the same documents as strings, and reads or changes a part in a script.
  * Paths in a large document are compared with those in a small one.
  *
- *   node dist/bench/json.js [FILE.json ...]
+ *   node bench/json.ts [FILE.json ...]
  *
  * Each file is measured as one large document, for example `data.json` of the npm package
  * `@mdn/browser-compat-data`. Speed is the server's CPU time per request at a pipeline depth of 16,

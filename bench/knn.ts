@@ -5,8 +5,8 @@
  * runs on a server with the same vectors and settings. With `--restart`, the benchmark instead
  * compares the time to restart a server with the time to build its index.
  *
- *   node dist/bench/knn.js [--size 50000] [--ef-construction 200] [--packages DIRECTORY]
- *   node dist/bench/knn.js [--size 50000] [--packages DIRECTORY] --restart
+ *   node bench/knn.ts [--size 50000] [--ef-construction 200] [--packages DIRECTORY]
+ *   node bench/knn.ts [--size 50000] [--packages DIRECTORY] --restart
  *
  * The two packages are installed in a temporary directory, unless `--packages` names a directory
  * that already has them. Installing them requires a C++ compiler. The data set has 341,479 vectors.

@@ -2,7 +2,7 @@
  * Measures the CPU time per request with a large data set, and compares it with that of Redis,
  * Valkey and a Starling server without huge pages.
  *
- *   node dist/bench/large.js [KEYS]       4 million by default; each takes about 250 bytes
+ *   node bench/large.ts [KEYS]       4 million by default; each takes about 250 bytes
  */
 import { sized } from './figures/measurement.ts';
 import { report } from './figures/summary.ts';

@@ -2,7 +2,7 @@
  * Measures p99 latency at a moderate, fixed rate: on a new server, a promoted replica and a warm
  * server. Also measures how long the first use of some commands delays other clients.
  *
- *   node dist/bench/latency.js [--only PATTERN] [--rounds 1] [--peers Redis,Valkey]
+ *   node bench/latency.ts [--only PATTERN] [--rounds 1] [--peers Redis,Valkey]
  *
  * `--only` selects among the names of `situations`. A peer can also be the path of another build's
  * starling-server.js. The client is written in C, so this needs Linux and a compiler.

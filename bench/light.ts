@@ -3,7 +3,7 @@
  * server, and idle deployments. Timers, wake-ups and code that V8 has not yet optimized dominate
  * here, and the benchmarks of saturated servers show none of them.
  *
- *   node dist/bench/light.js [load] [jobs] [idle]
+ *   node bench/light.ts [load] [jobs] [idle]
  *
  * The light load and the idle deployments use only a small part of the core, so Starling and its
  * peers run at the same time.

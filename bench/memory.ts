@@ -2,7 +2,7 @@
  * Compares resident memory with Redis and Valkey: that of an empty server, with the CPU time of its
  * start, and the memory per key for common kinds of keys, called shapes here.
  *
- *   node dist/bench/memory.js [TEXT]       only the shapes whose names contain the text
+ *   node bench/memory.ts [TEXT]       only the shapes whose names contain the text
  *
  * (1) The whole process counts, including the JavaScript heap. The first tenth of the keys is a
  *     warm-up, and the result is the growth after it. Starling first returns its free memory,

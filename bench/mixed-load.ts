@@ -2,7 +2,7 @@
  * Measures the clients that the scheduler makes wait, while another client keeps the server
  * busy. slow-commands.ts measures the client that it protects.
  *
- *   node dist/bench/mixed-load.js [--rounds 5] [--only PATTERN] [--previous]
+ *   node bench/mixed-load.ts [--rounds 5] [--only PATTERN] [--previous]
  *
  * `--previous` compares with the release in STARLING_RELEASED instead of Redis.
  */

@@ -2,7 +2,7 @@
  * Measures the CPU time of the manual's token bucket as a module, beside the same one in Lua on
  * Starling and on Redis, with a pipeline of 16.
  *
- *   node dist/bench/modules.js
+ *   node bench/modules.ts
  */
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';

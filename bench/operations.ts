@@ -1,7 +1,7 @@
 /**
  * Measures the elapsed time of AOF replay, BGSAVE, full syncs and a restart, beside the peers.
  *
- *   node dist/bench/operations.js [--megabytes 500] [--data json,random,short,hashes,collections]
+ *   node bench/operations.ts [--megabytes 500] [--data json,random,short,hashes,collections]
  *     [--operations replay,save,sync,diskless,restart,base] [--peers Redis,Valkey]
  *     [--value-bytes 2000]
  *

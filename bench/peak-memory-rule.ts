@@ -4,7 +4,7 @@
  * the executable's pages, or if a command or a background job fails. Needs Linux, root and 6,000
  * file descriptors.
  *
- *   node dist/bench/peak-memory-rule.js [NAME|SEED|FIRST-LAST]...   by default, the named workloads
+ *   node bench/peak-memory-rule.ts [NAME|SEED|FIRST-LAST]...   by default, the named workloads
  *     --megabytes 300                                               maxmemory, in MiB
  *     --node PATH                                                   the server's Node.js
  *     --server PATH/starling-server.js                              another build

@@ -2,7 +2,7 @@
  * Measures the peak anonymous memory of a full cache (`allkeys-lru`), divided by its `maxmemory`,
  * and prints a Markdown table. The memory includes a forked child's. Linux only.
  *
- *   node dist/bench/peak-memory.js                 the published rows
+ *   node bench/peak-memory.ts                 the published rows
  *     --megabytes 1000                             maxmemory, in MiB
  *     --limit 2048                                 a cgroup limit that Starling sees; needs root
  *     --servers starling,redis,valkey,other        `other` is the build that --other names

@@ -2,7 +2,7 @@
  * Measures a cluster of Raft groups. All servers and clients share this machine, in a private
  * network namespace. Needs `unshare`, `ip`, and `redis-benchmark` beside STARLING_REDIS_LATEST.
  *
- *   node dist/bench/raft-cluster.js [--rows reshard,cpu,move] [--members N] [--rate BYTES]
+ *   node bench/raft-cluster.ts [--rows reshard,cpu,move] [--members N] [--rate BYTES]
  *                                   [--megabytes N]
  *
  * In `reshard`, `--members` is the size of each group and `--rate` is `cluster-move-rate`.

@@ -3,7 +3,7 @@
  * until every member has taken some snapshots, and compares the peak disk use with
  * the rule. Exits with status 1 if it is exceeded. Needs room for three members.
  *
- *   node dist/bench/raft-sizing.js [--megabytes N] [--snapshots N] [--delay MICROSECONDS]
+ *   node bench/raft-sizing.ts [--megabytes N] [--snapshots N] [--delay MICROSECONDS]
  *
  * `--delay` is `rdb-key-save-delay`, which makes the snapshots late, as on a busy host. The values
  * are random, so `rdbcompression` is off: it would cost time and save nothing.

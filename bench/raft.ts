@@ -3,7 +3,7 @@
  * Starling. All servers and clients share this machine, in private network namespaces. Needs
  * `etcd`, `etcdctl`, `unshare`, `ip` and Redis 7.2 or later.
  *
- *   STARLING_REDIS_LATEST=redis-server node dist/bench/raft.js [--rows A,B] [--runs N] [--keys N]
+ *   STARLING_REDIS_LATEST=redis-server node bench/raft.ts [--rows A,B] [--runs N] [--keys N]
  *
  * The rows are those in `rows` below, and `--keys` is the size of the `snapshot` row. A result is
  * the median of the runs, followed by their range. With `--other DIR`, the `standalone` row

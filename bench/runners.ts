@@ -2,8 +2,8 @@
  * Measures what tests pay for Starling in new processes, with the package as it is published: it
  * has no code cache, and makes its own. Nothing is pinned to a core.
  *
- *   node dist/bench/runners.js queue                 a file of 20 BullMQ tests, in 20 s
- *   node dist/bench/runners.js files [WORD...]       the time per test file, in 3 minutes
+ *   node bench/runners.ts queue                 a file of 20 BullMQ tests, in 20 s
+ *   node bench/runners.ts files [WORD...]       the time per test file, in 3 minutes
  *
  * Words select the cells whose runner and entry point contain all of them, as in `files 'jest 30'
  * startServer`. In each cell a runner runs several equal files, one at a time. A sample is the time
@@ -12,7 +12,6 @@
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { bundleIfOld } from '../scripts/bundle.ts';
 import { installLibraries } from '../scripts/libraries.ts';
 import { install, libraries, run, workspace } from '../test/drop-in/projects.ts';
@@ -21,7 +20,7 @@ import { amountText, report, summaryOf, summaryText } from './figures/summary.ts
 import { usualPeers } from './harness/peers.ts';
 import { Server } from './harness/server.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 const runnersPackage = join('bench', 'harness', 'runners');
 const queueRounds = sized(9, 1);
 const filesPerCell = sized(4, 2);

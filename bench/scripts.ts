@@ -2,7 +2,7 @@
  * Measures the CPU time of Lua scripts and functions beside Redis, with a pipeline of 16. A ratio
  * above 1 means that Starling is faster.
  *
- *   node dist/bench/scripts.js [--packages DIRECTORY] [--previous SERVER.js] [PATTERN]
+ *   node bench/scripts.ts [--packages DIRECTORY] [--previous SERVER.js] [PATTERN]
  *
  * `--packages` names the directory with the libraries whose scripts are measured. By default it is
  * that of `npm run client-test`. `--previous` adds another build of Starling. `PATTERN` selects

@@ -5,7 +5,7 @@
  * memory of the libraries. Orama and MiniSearch run in this process and do not
  * support phrase queries. None of the engines uses stemming.
  *
- *   node dist/bench/search.js [--size 100000] [--packages DIRECTORY] [--module FILE]
+ *   node bench/search.ts [--size 100000] [--packages DIRECTORY] [--module FILE]
  *     [--servers-only]
  *
  * The npm packages are installed in a temporary directory, unless `--packages` names a directory

@@ -2,7 +2,7 @@
  * Measures how a cluster of Raft groups scales to 64 shards, in the simulator: the idle traffic
  * between shards, and the time until every shard has committed a change of the map.
  *
- *   node scripts/run.js bench/shard-count.ts [SHARDS]      at least 8
+ *   node bench/shard-count.ts [SHARDS]      at least 8
  *
  * (1) Only leaders talk to other shards, so the groups have one member. The last has three, so that
  *     its leader can fail.

@@ -2,7 +2,7 @@
  * Measures how long one client waits while others run slow commands. The client sends a SET and a
  * GET of its own key, a millisecond after each reply.
  *
- *   node dist/bench/slow-commands.js [--scale 1] [--rounds 3] [--only PATTERN] [--previous]
+ *   node bench/slow-commands.ts [--scale 1] [--rounds 3] [--only PATTERN] [--previous]
  *     [--alone]
  *
  * At scale 1 there are 3 million keys, and collections have a million elements. `--previous`

@@ -2,7 +2,7 @@
  * Checks the two start-up budgets: CPU time from `import` to the first reply, and the memory of an
  * idle server. Each must be at most 5% above its value in release 0.1.0.
  *
- *   node dist/bench/startup.js OTHER/dist/package [ROUNDS]
+ *   node bench/startup.ts OTHER/dist/package [ROUNDS]
  *
  * OTHER is the directory of the build to compare with, normally release 0.1.0. Each round starts
  * one process for this build and one for the build in OTHER, in alternating order. The result is
@@ -10,7 +10,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { join, resolve } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { bundleIfOld } from '../scripts/bundle.ts';
 
 const ratioMax = 1.05;
@@ -54,7 +54,7 @@ if (other === undefined) {
   process.exit(2);
 }
 await bundleIfOld();
-const packages = [fileURLToPath(new URL('../package', import.meta.url)), resolve(other)];
+const packages = [join(import.meta.dirname, '../dist/package'), resolve(other)];
 const pairs = Array.from({ length: Number(rounds) }, (_, round) =>
   round % 2 === 0 ? packages.map(sample) : packages.toReversed().map(sample).reverse(),
 );

@@ -1,7 +1,7 @@
 /**
  * Measures tail latency under a mixed open-loop workload at a fixed rate, beside the peers.
  *
- *   node dist/bench/tail.js [--rate 20000] [--only WORD] [--peers Redis,Valkey]
+ *   node bench/tail.ts [--rate 20000] [--only WORD] [--peers Redis,Valkey]
  *
  * `--only` selects the situations whose names contain the word. A peer can also be the path of
  * another build's starling-server.js.

@@ -2,7 +2,7 @@
  * Benchmarks time series: the speed of TS.ADD relative to INCR on the same server, bytes per
  * sample, and the speed of aggregation.
  *
- *   node dist/bench/time-series.js
+ *   node bench/time-series.ts
  *
  * Times are the server's CPU time. Most workloads send their requests without waiting for replies,
  * so that network overhead masks the cost of the commands as little as possible. The pipelined

@@ -2,7 +2,7 @@
  * Measures how long a cluster of server processes takes to recover from the loss of one of its
  * three zones, with default timeouts. A cluster has 48 nodes.
  *
- *   node scripts/run.js bench/zone-loss.ts [--systems starling,redis,valkey,raft]
+ *   node bench/zone-loss.ts [--systems starling,redis,valkey,raft]
  *       [--signals SIGSTOP,SIGKILL] [--runs N] [--nodes N] [--logs DIRECTORY]
  *       [--node-timeout MS] [--all-leaders]
  *

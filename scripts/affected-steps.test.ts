@@ -4,10 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { withoutGit } from './git.testing.ts';
 
-const script = fileURLToPath(new URL('../../.ci/affected-steps.sh', import.meta.url));
+const script = join(import.meta.dirname, '../.ci/affected-steps.sh');
 const skip = process.platform === 'linux' ? withoutGit : 'CI runs on Linux';
 
 test('an occasional step runs only for known changes to its own files', { skip }, (t) => {
@@ -48,7 +47,7 @@ test('an occasional step runs only for known changes to its own files', { skip }
 });
 
 test('every path that makes an occasional step run exists', () => {
-  const root = new URL('../../', import.meta.url);
+  const root = new URL('../', import.meta.url);
   const table = readFileSync(new URL('.ci/occasional-steps.tsv', root), 'utf8');
   for (const path of table.match(/(?<=\t).*/g)?.flatMap((it) => it.split(' ')) ?? assert.fail()) {
     const exists = ['', '.ts', '.test.ts'].some((end) => existsSync(new URL(path + end, root)));

@@ -1,5 +1,5 @@
 /**
- * Builds the package contents in `dist/package` from the compiled sources:
+ * Builds the package contents in `dist/package` from the sources:
  *
  *   index.js, index.cjs          the API for `import` and for `require`, with types
  *   main-HASH.cjs                the main script: the code of the API, the server and most tools
@@ -24,7 +24,7 @@
  * (2) Each file is replaced atomically, so running programs and concurrent builds never see a
  *     partly written file.
  */
-import { randomUUID } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import {
   existsSync,
   mkdirSync,
@@ -36,11 +36,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type BuildOptions, type BuildResult, build, type OutputFile, type Plugin } from 'esbuild';
 import { browserFiles } from './bundle/browser.ts';
 import { makeCache } from './bundle/cache.ts';
-import { consoleChangedMs, consoleScriptOf } from './bundle/console.ts';
+import { consoleScriptOf } from './bundle/console.ts';
 import { declarationsOf } from './bundle/declarations.ts';
 import { deferredImports, withoutTypeImplementations } from './bundle/deferred.ts';
 import { dropInFiles } from './bundle/drop-in.ts';
@@ -50,17 +49,14 @@ import { noticesFile, thirdPartyNotices } from './bundle/notices.ts';
 import { presetFiles } from './bundle/presets.ts';
 import { plainPrivateNames } from './bundle/private-names.ts';
 import { threadPrograms } from './bundle/threads.ts';
+import { filesMatching, root } from './project.ts';
 import { sourceCommit } from './source-commit.ts';
 import { mapOfLines } from './source-map.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
-const compiled = join(root, 'dist', 'src');
-const mainEntry = join(compiled, 'apps', 'programs', 'main.js');
+const sources = join(root, 'src');
+const mainEntry = join(sources, 'apps', 'programs', 'main.ts');
 const target = join(root, 'dist', 'package');
-/**
- * Created empty when a build starts, and filled when it ends. `run.js` deletes the file when it
- * compiles a source of the package, also during a build.
- */
+/** Empty while a build runs, and then the digest of the inputs that it started with. */
 const finished = join(root, 'dist', 'package-is-current');
 
 const commit = sourceCommit(root);
@@ -70,7 +66,7 @@ const common = {
   define: { STARLING_COMMIT: JSON.stringify(commit) },
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   logLevel: 'warning',
   write: false,
 } satisfies BuildOptions;
@@ -99,34 +95,46 @@ function shippedPrograms(): PackageFile['bin'] {
   return (JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as PackageFile).bin;
 }
 
-/** Builds the package unless it is up to date. */
-export async function bundleIfOld(): Promise<void> {
-  const manifests = ['package.json', 'package-lock.json'].map((name) => timeOf(join(root, name)));
-  const inputs = `${[...manifests, consoleChangedMs(root), commit]}\n`;
-  if (existsSync(target) && existsSync(finished) && readFileSync(finished, 'utf8') === inputs)
-    return;
-  writeFileSync(finished, '');
-  await bundle();
-  if (existsSync(finished)) writeFileSync(finished, inputs);
+let built: Promise<void> | undefined;
+
+/** Builds the package unless it is up to date. A process checks that only once. */
+export function bundleIfOld(): Promise<void> {
+  built ??= (async () => {
+    const inputs = digestOfInputs();
+    if (existsSync(target) && existsSync(finished) && readFileSync(finished, 'utf8') === inputs)
+      return;
+    mkdirSync(target, { recursive: true });
+    writeFileSync(finished, '');
+    await bundle();
+    writeFileSync(finished, inputs);
+  })();
+  return built;
 }
 
-function timeOf(path: string): number {
-  return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+/** Archives and `cp -p` restore the modification time of a file, but not its change time. */
+function digestOfInputs(): string {
+  const stamps = filesMatching(['package{,-lock}.json', '{src,scripts}/**/*.{ts,tsx,css,html}'])
+    .filter((file) => !/\.(?:test|conformance)\.ts$/.test(file))
+    .map((file) => {
+      const { ctimeMs, mtimeMs, size } = statSync(join(root, file));
+      return [file, ctimeMs, mtimeMs, size];
+    });
+  return hash('sha256', JSON.stringify([commit, stamps]));
 }
 
 async function bundle(): Promise<void> {
-  // Less garbage collection in esbuild saves a fifth of its time. `run.js` does the same.
+  // Less garbage collection in esbuild saves a fifth of its time.
   process.env.GOGC ??= '400';
-  const labBundle = new LabBundle(compiled, shipped);
+  const labBundle = new LabBundle(sources, shipped);
   const [threads, lab, consoleScript] = await Promise.all([
-    threadPrograms(compiled, common),
+    threadPrograms(sources, common),
     labBundle.make('./main.cjs'),
     consoleScriptOf(root),
   ]);
   const plugins = [threads];
   const [browser, embedded, main, ...programs] = await Promise.all([
-    browserFiles(compiled, common),
-    embeddedFiles({ compiled, options: common, plugins, consoleScript }),
+    browserFiles(sources, common),
+    embeddedFiles({ sources, options: common, plugins, consoleScript }),
     mainScript([
       ...plugins,
       labBundle.exports(),
@@ -170,7 +178,7 @@ async function bundle(): Promise<void> {
 }
 
 async function moduleApiFiles(): Promise<Output[]> {
-  const entryPoints = [join(compiled, 'common', 'module-api', 'index.js')];
+  const entryPoints = [join(sources, 'common', 'module-api', 'index.ts')];
   const code = async (format: 'esm' | 'cjs'): Promise<string> =>
     (await build({ ...common, entryPoints, format })).outputFiles[0].text;
   return [
@@ -241,7 +249,7 @@ function programsEndingIn(ending: string, plugins: Plugin[]): Promise<Built> {
     minifySyntax: true,
     format: 'cjs',
     entryPoints: Object.fromEntries(
-      names.map((name) => [`bin/${name}`, join(compiled, 'apps', 'bin', `${name}.js`)]),
+      names.map((name) => [`bin/${name}`, join(sources, 'apps', 'bin', `${name}.ts`)]),
     ),
     outExtension: { '.js': ending },
     plugins: [
@@ -259,7 +267,7 @@ const callOfMainScript: Plugin = {
   setup: ({ onLoad, onResolve }) => {
     const namespace = 'loader';
     const contents = "module.exports = require('../loader.cjs').load('program');";
-    onResolve({ filter: /^\.\.\/programs\/main\.js$/ }, () => ({ path: 'main', namespace }));
+    onResolve({ filter: /^\.\.\/programs\/main\.ts$/ }, () => ({ path: 'main', namespace }));
     onLoad({ filter: /./, namespace }, () => ({ contents }));
     onResolve({ filter: /./, namespace }, ({ path }) => ({ path, external: true }));
   },
@@ -269,8 +277,8 @@ const callOfMainScript: Plugin = {
 const callOfClient: Plugin = {
   name: 'call of a client',
   setup: ({ onResolve }) => {
-    onResolve({ filter: /^\.\/starling-(?:cli|benchmark)\.js$/ }, ({ kind, path }) => {
-      const file = basename(shippedPrograms()[basename(path, '.js')]);
+    onResolve({ filter: /^\.\/starling-(?:cli|benchmark)\.ts$/ }, ({ kind, path }) => {
+      const file = basename(shippedPrograms()[basename(path, '.ts')]);
       return kind === 'dynamic-import' ? { path: `./${file}`, external: true } : undefined;
     });
   },
@@ -281,7 +289,7 @@ const callOfEmbedded: Plugin = {
   name: 'call of starling/embedded',
   setup: ({ onResolve }) => {
     const embedded = { path: '../embedded.cjs', external: true };
-    onResolve({ filter: /\/api\/embedded\/index\.js$/ }, () => embedded);
+    onResolve({ filter: /\/api\/embedded\/index\.ts$/ }, () => embedded);
   },
 };
 
@@ -304,7 +312,7 @@ async function loaderOf(script: string, parts: readonly string[]): Promise<Outpu
     format: 'cjs',
     stdin: {
       contents: `
-        const { cachedExports, scriptForApi } = require('./code-cache.js');
+        const { cachedExports, scriptForApi } = require('./code-cache.ts');
         const directory = typeof __dirname === 'string' ? __dirname : '';
         const parts = { ${rows} };
         const part = (name) => parts[name]();
@@ -313,7 +321,7 @@ async function loaderOf(script: string, parts: readonly string[]): Promise<Outpu
         exports.scriptForApi = () => scriptForApi(main);
         exports.load = (user) =>
           (cachedExports(main, user) ?? require('./${script}'))(part, directory, files);`,
-      resolveDir: join(compiled, 'apps', 'programs'),
+      resolveDir: join(sources, 'apps', 'programs'),
     },
     external: [`./${script}`, `./${pageScript}`],
   });
@@ -372,4 +380,4 @@ function replaceAll(files: readonly Output[]): void {
   }
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await bundleIfOld();
+if (import.meta.main) await bundleIfOld();

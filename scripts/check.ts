@@ -10,17 +10,16 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { countSuiteRun } from './ci-summary.ts';
+import { cacheDirectory, root } from './project.ts';
 
 /** Whether the step passed, or why it could not run. */
 type Result = boolean | { readonly needs: string };
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
 const program = 'dist/package/bin/starling-server.js';
 
 const steps: Readonly<Record<string, (scratch: string) => Result>> = {
-  tidy: () => npm('run', '-s', 'tidy') && run(process.execPath, ['dist/scripts/plant-types.js']),
+  tidy: () => npm('run', '-s', 'tidy') && run(process.execPath, ['scripts/plant-types.ts']),
   tests: () => npm('test', '-s', '--', '--check', ...words),
   simulator,
   differential,
@@ -54,13 +53,13 @@ function suite(scratch: string): Result {
   if (!succeeds('tclsh') || !succeeds('redis-cli', '--version')) {
     return { needs: 'tclsh and redis-cli' };
   }
-  if (!run('test/conformance/get-suite.sh', ['dist/redis-suite'])) {
+  if (!run('test/conformance/get-suite.sh', [cacheDirectory])) {
     return { needs: "the source package of Debian 12's Redis" };
   }
   if (!npm('run', '-s', 'bundle')) return false;
   const list = 'core-files.txt';
   const args = [
-    ...['-S', join(root, 'dist/redis-suite/redis-7.0'), '-o', scratch, '--short', '-j', '2'],
+    ...['-S', join(cacheDirectory, 'redis-7.0'), '-o', scratch, '--short', '-j', '2'],
     ...['-s', `node ${join(root, program)}`, `@file:test/conformance/${list}`],
   ];
   const { status } = spawnSync(join(root, 'test/conformance/run-suite.sh'), args, {

@@ -12,7 +12,7 @@ test('a checkout with core.autocrlf keeps the line endings', { skip: withoutGit 
   const git = (...args: string[]) =>
     execFileSync('git', ['-c', 'core.autocrlf=true', ...args], { cwd, stdio: 'ignore' });
   const files = Object.entries({ 'a.ts': 'a\nb\n', 'a.aof': 'a\r\nb\r\n' });
-  copyFileSync(new URL('../../.gitattributes', import.meta.url), join(cwd, '.gitattributes'));
+  copyFileSync(new URL('../.gitattributes', import.meta.url), join(cwd, '.gitattributes'));
   for (const [name, text] of files) writeFileSync(join(cwd, name), text);
   git('init');
   git('add', '.');

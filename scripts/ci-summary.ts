@@ -2,7 +2,7 @@
  * Summarizes a run of `.ci/run`. The last line printed is `N passed, N failed, N skipped`, and the
  * exit status is 0 only if something passed and nothing failed.
  *
- *   node dist/scripts/ci-summary.js RESULTS STEP...
+ *   node scripts/ci-summary.ts RESULTS STEP...
  *
  * RESULTS is a directory with steps.tsv (step, kind, exit status, seconds), one log per step and
  * suite/tests.tsv. Each STEP must have a result there.
@@ -19,7 +19,6 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 export interface Count {
   readonly passed: number;
@@ -29,7 +28,7 @@ export interface Count {
   readonly notes: readonly string[];
 }
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 /** Failures beyond this number are counted but not listed. */
 const notesMax = 100;
 
@@ -260,7 +259,7 @@ function main(results: string, required: readonly string[]): void {
   process.exitCode = sum.failed === 0 && sum.passed > 0 ? 0 : 1;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   const [results = '', ...required] = process.argv.slice(2);
   main(results, required);
 }

@@ -22,12 +22,11 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { programNames } from '../src/apps/programs/joint-program.ts';
 import { starlingVersion } from '../src/database/engine/version.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 const architectures = { 'linux-x64': 'amd64', 'linux-arm64': 'arm64' } as const;
 type Platform = keyof typeof architectures;
 /** dpkg sorts a pre-release before its release only if it has a tilde. */
@@ -102,4 +101,4 @@ function main(): void {
   for (const platform of built) console.log(makeDeb(directory, platform));
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) main();
+if (import.meta.main) main();

@@ -26,7 +26,6 @@ import {
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 import { cachePathOf } from '../src/apps/programs/code-cache.ts';
 import { thirdPartyNotices } from './bundle/notices.ts';
@@ -38,8 +37,8 @@ const { inject } = createRequire(import.meta.url)('postject') as {
   inject(path: string, name: string, blob: Uint8Array, options: object): Promise<void>;
 };
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
-const compiled = join(root, 'dist', 'src');
+const root = join(import.meta.dirname, '..');
+const sources = join(root, 'src');
 const shipped = join(root, 'dist', 'package');
 const target = join(root, 'dist', 'executables');
 
@@ -71,8 +70,8 @@ const hereName = `${process.platform === 'win32' ? 'win' : process.platform}-${p
 const here = systems.find(({ name }) => name === hereName);
 
 const mainAsset = `
-  const { assetOf } = require('../../platforms/node/standalone-executable.js');
-  const { exportsOf, scriptOf } = require('./code-cache.js');
+  const { assetOf } = require('../../platforms/node/standalone-executable.ts');
+  const { exportsOf, scriptOf } = require('./code-cache.ts');
   const textOf = (name) => Buffer.from(assetOf(name)).latin1Slice();
   const cache = assetOf('main.cache');
   const script = scriptOf(textOf('main.cjs'), 'starling.cjs', cache && Buffer.from(cache));
@@ -88,11 +87,11 @@ async function program(): Promise<Uint8Array> {
     setup: ({ onLoad, onResolve }) => {
       const path = 'main.cjs';
       const embedded = { path: join(shipped, 'embedded-module.js') };
-      onResolve({ filter: /\/api\/embedded\/index\.js$/ }, () => embedded);
-      onResolve({ filter: /[\\/]programs[\\/]main\.js$/ }, () => ({ path, namespace: 'asset' }));
+      onResolve({ filter: /\/api\/embedded\/index\.ts$/ }, () => embedded);
+      onResolve({ filter: /[\\/]programs[\\/]main\.ts$/ }, () => ({ path, namespace: 'asset' }));
       onLoad({ filter: /./, namespace: 'asset' }, () => ({
         contents: mainAsset,
-        resolveDir: join(compiled, 'apps', 'programs'),
+        resolveDir: join(sources, 'apps', 'programs'),
       }));
     },
   };
@@ -100,12 +99,12 @@ async function program(): Promise<Uint8Array> {
     absWorkingDir: root,
     bundle: true,
     platform: 'node',
-    target: 'node22',
+    target: 'node26',
     logLevel: 'warning',
     write: false,
     format: 'cjs',
     minifyWhitespace: true,
-    entryPoints: [join(compiled, 'apps', 'bin', 'starling.js')],
+    entryPoints: [join(sources, 'apps', 'bin', 'starling.ts')],
     plugins: [main],
   });
   return outputFiles[0].contents;
@@ -183,7 +182,7 @@ class Maker {
 
   #cache(system: System, builder: string): Readonly<Record<string, string>> {
     if (system !== here) return {};
-    const maker = fileURLToPath(new URL('bundle/cache.js', import.meta.url));
+    const maker = join(import.meta.dirname, 'bundle/cache.ts');
     execFileSync(builder, [maker, this.#main], { stdio: 'inherit' });
     const prefix = basename(cachePathOf(this.#main)).replace(/\.v.*/, '');
     const cache = readdirSync(this.#directory).find(
@@ -236,4 +235,4 @@ async function main(names: readonly string[]): Promise<void> {
   process.stdout.write(sums.join(''));
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await main(process.argv.slice(2));
+if (import.meta.main) await main(process.argv.slice(2));

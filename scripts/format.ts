@@ -5,12 +5,11 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { installLibraries } from './libraries.ts';
 import { pathsBelow } from './paths-below.ts';
 import { wrapComments } from './wrap.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 const sourceDirectories = ['src', 'scripts', 'bench', 'test'];
 /** A longer list of paths might not fit on a command line of Windows. */
 const pathsMax = 300;
@@ -63,4 +62,4 @@ function sourcesAt(path: string): string[] {
   return files.filter((file) => file.endsWith('.ts') && !file.includes('node_modules'));
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) main(process.argv.slice(2));
+if (import.meta.main) main(process.argv.slice(2));

@@ -1,8 +1,8 @@
 /** The `skip` option of tests that need Git, which `npm test` does not require. */
 import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 
-const cwd = fileURLToPath(new URL('../..', import.meta.url));
+const cwd = join(import.meta.dirname, '..');
 
 export const withoutGit: string | false =
   spawnSync('git', ['rev-parse', 'HEAD'], { cwd }).status !== 0 && 'needs Git and a clone';

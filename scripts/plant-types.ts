@@ -8,12 +8,11 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { pathsBelow } from './paths-below.ts';
 import { copyOfProject, plant } from './plant.ts';
 import { plantedBugs } from './planted/bugs.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 /**
  * Errors of syntax, configuration, names, calls and argument counts. Other errors are expected,
  * because a bug may remove a check, and a class is not assignable to its original.

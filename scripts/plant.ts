@@ -18,11 +18,10 @@ import { once } from 'node:events';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type PlantedBug, plantedBugs } from './planted/bugs.ts';
 import { groups, isIn } from './test-groups.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 const hintsPath = join(root, 'scripts', 'planted', 'hints.json');
 const seedsUsual = 1000;
 /** Only ends a search that hangs. */
@@ -40,12 +39,10 @@ interface Search {
   readonly report: RegExp;
 }
 
-const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-
 /** Returns the file with the bug injected. Throws unless `bug.text` occurs exactly once. */
 export function plant(bug: PlantedBug): string {
   const source = readFileSync(join(root, 'src', bug.file), 'utf8');
-  const pattern = escaped(bug.text).replace(/\s+/g, '\\s+');
+  const pattern = bug.text.split(/\s+/).map(RegExp.escape).join('\\s+');
   const pieces = source.split(new RegExp(pattern));
   if (pieces.length !== 2) {
     throw new Error(`'${bug.name}': ${bug.file} has its text ${pieces.length - 1} times`);
@@ -84,16 +81,15 @@ async function runUntilFailure({ args, report }: Search, copy: string) {
 /** Returns the search that the hint suggests, if there is one, and then the whole search. */
 function searchesFor(bug: PlantedBug, seeds: number, hint: string | undefined): Search[] {
   const { matrix, profile, test, world } = bug;
-  const launcher = 'scripts/run.js';
   if (matrix !== undefined) {
     const part = [matrix.cases, '--commands', matrix.commands, '--until-failure'];
     const report = /^[1-9]\d* of \d+ cases failed/m;
-    return [{ args: [launcher, 'test/matrix/main.ts', ...part], report }];
+    return [{ args: ['test/matrix/main.ts', ...part], report }];
   }
   if (test !== undefined) {
-    const filters = hint === undefined ? [] : [[`--test-name-pattern=^${escaped(hint)}$`]];
+    const filters = hint === undefined ? [] : [[`--test-name-pattern=^${RegExp.escape(hint)}$`]];
     return [...filters, []].map((filter) => ({
-      args: ['--test-reporter=tap', ...filter, launcher, posix.join('src', test)],
+      args: ['--test-reporter=tap', ...filter, posix.join('src', test)],
       report: /^ *not ok \d+ - (.*)\n[\s\S]*?^ *\.\.\.$/m,
     }));
   }
@@ -104,7 +100,7 @@ function searchesFor(bug: PlantedBug, seeds: number, hint: string | undefined): 
   const whole = ['1', '--seeds', `${seeds}`];
   const wholes = hint?.endsWith('--plain') ? [[...whole, '--plain'], whole] : [whole];
   return [...ranges, ...wholes].map((range) => ({
-    args: [launcher, 'src/platforms/sim/main.ts', ...range, ...options],
+    args: ['src/platforms/sim/main.ts', ...range, ...options],
     report: /^seed (\d+(?: --plain)?)\n[^\n]*\n/m,
   }));
 }
@@ -117,10 +113,13 @@ function isHintQuick({ profile, test }: PlantedBug, hint: string | undefined): b
 
 export function copyOfProject(): string {
   const copy = mkdtempSync(join(tmpdir(), 'planted-'));
-  cpSync(join(root, 'src'), join(copy, 'src'), { recursive: true });
-  cpSync(join(root, 'scripts', 'run.js'), join(copy, 'scripts', 'run.js'));
+  // Node resolves a link before it imports, so code that imports the sources must be copied too.
+  const filter = (path: string): boolean => !path.endsWith('node_modules');
+  for (const name of ['bench', 'scripts', 'src', 'test']) {
+    cpSync(join(root, name), join(copy, name), { recursive: true, filter });
+  }
   writeFileSync(join(copy, 'package.json'), '{ "type": "module" }\n');
-  for (const name of ['node_modules', 'bench', 'docs', 'test']) {
+  for (const name of ['node_modules', 'docs']) {
     symlinkSync(join(root, name), join(copy, name), 'junction');
   }
   return copy;
@@ -158,4 +157,4 @@ async function main(args: readonly string[]): Promise<void> {
   process.exitCode = found === bugs.length ? 0 : 1;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await main(process.argv.slice(2));
+if (import.meta.main) await main(process.argv.slice(2));

@@ -2,7 +2,7 @@
  * Builds the playground, a directory of static files, and serves it:
  *
  *   npm run playground [PORT]                        serve it on the loopback interface
- *   node dist/scripts/playground.js --out DIRECTORY  write it; `npm run docs` does this
+ *   node scripts/playground.ts --out DIRECTORY  write it; `npm run docs` does this
  *
  * The playground is not part of the package, so `npm ci` does not build it.
  */
@@ -10,15 +10,14 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { basename, extname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build } from 'esbuild';
 import { browserTargets, forBrowsers } from './bundle/browser.ts';
 import { noticesFile, thirdPartyNotices } from './bundle/notices.ts';
 import { sourceCommit } from './source-commit.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 const source = join(root, 'src', 'apps', 'playground');
-const compiled = join(root, 'dist', 'src');
+const sources = join(root, 'src');
 
 /**
  * The parts of the test kit that serve applications on Node.js. Its simulated groups import them,
@@ -47,8 +46,8 @@ export async function playgroundFiles(): Promise<PlaygroundFiles> {
   } satisfies BuildOptions;
   const worker = await build({
     ...common,
-    ...forBrowsers(compiled, (path) => nodeOnly.test(path)),
-    entryPoints: { worker: join(compiled, 'apps', 'playground', 'worker', 'main.js') },
+    ...forBrowsers(sources, (path) => nodeOnly.test(path)),
+    entryPoints: { worker: join(sources, 'apps', 'playground', 'worker', 'main.ts') },
     define: { STARLING_COMMIT: JSON.stringify(sourceCommit(root)) },
   });
   const page = await build({
@@ -123,4 +122,4 @@ async function main([first = '8080', directory]: readonly string[]): Promise<voi
   });
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await main(process.argv.slice(2));
+if (import.meta.main) await main(process.argv.slice(2));

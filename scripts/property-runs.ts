@@ -9,10 +9,9 @@ import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { pathsBelow } from './paths-below.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 
 /** Runs one test file for each step, without end, and yields the lines to record. */
 export function* propertyRuns(
@@ -44,6 +43,6 @@ function propertyFiles(): string[] {
 
 function runFile(file: string, seed: number): boolean {
   const env = { ...process.env, STARLING_PROPERTY_SEED: `${seed}` };
-  const runner = join(root, 'dist', 'scripts', 'test.js');
+  const runner = join(root, 'scripts', 'test.ts');
   return spawnSync(process.execPath, [runner, file], { env, stdio: 'ignore' }).status === 0;
 }

@@ -5,14 +5,13 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { apiPage } from './reference/api.ts';
 import { commandsPage } from './reference/commands.ts';
 import { directivesPage } from './reference/directives.ts';
 import { infoPage } from './reference/info.ts';
 import { metricsPage } from './reference/metrics.ts';
 
-export const root = fileURLToPath(new URL('../..', import.meta.url));
+export const root = join(import.meta.dirname, '..');
 
 /** The generator of each page, by the page's path in the project. */
 export const pages: Readonly<Record<string, () => string | Promise<string>>> = {
@@ -23,7 +22,7 @@ export const pages: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/reference/metrics.md': metricsPage,
 };
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   for (const [path, generate] of Object.entries(pages)) {
     writeFileSync(join(root, path), await generate());
   }

@@ -7,10 +7,9 @@ import { randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 const options = {
-  cwd: fileURLToPath(new URL('../..', import.meta.url)),
+  cwd: join(import.meta.dirname, '..'),
   stdio: 'inherit',
 } as const;
 

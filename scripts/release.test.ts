@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { starlingVersion } from '../src/database/engine/version.ts';
 import { noticeOf, thirdPartyNotices } from './bundle/notices.ts';
 import { withoutGit } from './git.testing.ts';
@@ -82,7 +81,7 @@ test('a bundled library must have a license file', (t) => {
 });
 
 test('the notices credit fdlibm', () => {
-  const notices = thirdPartyNotices(fileURLToPath(new URL('../..', import.meta.url)));
+  const notices = thirdPartyNotices(join(import.meta.dirname, '..'));
   assert.match(notices, /^fdlibm .*Sun Microsystems/ms);
 });
 

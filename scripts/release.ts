@@ -11,7 +11,6 @@ import { createHash } from 'node:crypto';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { starlingVersion } from '../src/database/engine/version.ts';
 import { systems } from './executables.ts';
@@ -64,7 +63,7 @@ function main(): void {
   }).values;
   if (name === undefined) throw new Error(`--name is required\n${usage}`);
   checkPackageName(name);
-  const root = fileURLToPath(new URL('../..', import.meta.url));
+  const root = join(import.meta.dirname, '..');
   checkReleasable(root);
   const pins = systems.filter((each) => platforms.length === 0 || platforms.includes(each.name));
   for (const warning of allowsOldNode ? [] : checkNodePins(pins)) console.warn(warning);
@@ -80,7 +79,7 @@ function main(): void {
 
     console.log('Building the executables');
     const built = join(clone, 'dist', 'executables');
-    const script = join(clone, 'dist', 'scripts', 'executables.js');
+    const script = join(clone, 'scripts', 'executables.ts');
     execFileSync(process.execPath, [script, ...platforms], {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
@@ -98,7 +97,7 @@ function main(): void {
   }
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   try {
     main();
   } catch (error) {

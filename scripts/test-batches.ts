@@ -8,9 +8,6 @@
  *     no process with a higher layer's tests, and still run without the value types that higher
  *     layers register.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { layerOf, pureDirectories } from './layers.ts';
 import type { Job } from './test-process.ts';
 
@@ -20,31 +17,23 @@ const filesMax = 24;
 const quickFilesMax = 64;
 
 /** The job that runs only this source file. */
-export function alone(dist: string, file: string): Job {
-  return { name: file, script: join(dist, file.replace(/\.ts$/, '.js')), files: [file] };
+export function alone(file: string): Job {
+  return { name: file, files: [file] };
 }
 
-/**
- * Writes one script per batch to `dist/batches/GROUP`, because groups can run at the same time.
- * Returns the batches, followed by the files that run alone.
- */
-export function batched(dist: string, group: string, files: readonly string[]): Job[] {
+/** Returns the batches, followed by the files that run alone. */
+export function batched(group: string, files: readonly string[]): Job[] {
   const others = new Set(files);
   const batches: Job[] = [];
-  const scripts = join(dist, 'batches', group);
-  mkdirSync(scripts, { recursive: true });
   for (const directory of pureDirectories()) {
     const members = files.filter((file) => layerOf(file)?.directory === directory);
     for (const file of members) others.delete(file);
     const count = Math.ceil(members.length / (group === 'quick' ? quickFilesMax : filesMax));
     for (let index = 0; index < count; index++) {
-      const script = join(scripts, `${directory.replaceAll('/', '-')}-${index + 1}.js`);
       const part = members.filter((_, i) => i % count === index);
-      const urls = part.map((file) => pathToFileURL(alone(dist, file).script));
-      writeFileSync(script, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(''));
       const name = `src/${directory}${count > 1 ? ` (${index + 1} of ${count})` : ''}`;
-      batches.push({ name, script, files: part });
+      batches.push({ name, files: part });
     }
   }
-  return [...batches, ...[...others].map((file) => alone(dist, file))];
+  return [...batches, ...[...others].map(alone)];
 }

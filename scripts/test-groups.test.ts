@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { testFiles } from './project.ts';
 import { checkGroups, groups, isIn } from './test-groups.ts';
 
-const compiled = JSON.parse(readFileSync(new URL('../compiled.json', import.meta.url), 'utf8'));
-const files = Object.keys(compiled).filter((file) => file.endsWith('.test.ts'));
+const files = testFiles();
 
 function groupsOf(path: string): string[] {
   return Object.keys(groups).filter((name) => isIn(`${path}.test.ts`, groups[name]));
@@ -33,8 +33,7 @@ test('the second tier has every file of the first', () => {
 });
 
 test('CI runs every group that owns files or takes them over, except those for a release', () => {
-  const read = (name: string) =>
-    readFileSync(new URL(`../../.ci/${name}`, import.meta.url), 'utf8');
+  const read = (name: string) => readFileSync(new URL(`../.ci/${name}`, import.meta.url), 'utf8');
   const pipeline = read('run');
   const listIn = (name: string): string[] =>
     RegExp(`${name}=\\(([^)]*)`).exec(pipeline)?.[1].split(/\s+/) ?? assert.fail(name);

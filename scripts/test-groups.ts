@@ -25,8 +25,6 @@ export interface TestGroup extends Selection {
   readonly hasNoDeadlines?: true;
   /** The directory of a package with libraries that only this group needs. */
   readonly libraries?: string;
-  /** The release of Node.js that runs the tests, if not the current one. */
-  readonly node?: string;
 }
 
 export function below(directory: string, names: string): string[] {
@@ -56,7 +54,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
       'test/clients/ioredis',
     ],
     except: [
-      ...below('scripts', 'reference run'),
+      'scripts/reference',
       ...below('src', 'platforms/sim api/testkit/lab tools/cli/cli'),
       ...below('src/platforms/node', 'network/network snapshot thread-reuse'),
       ...below('src/platforms/node/io-threads', 'io-threads roaming-connection'),
@@ -143,7 +141,6 @@ export const groups: Readonly<Record<string, TestGroup>> = {
         ],
       ),
     ],
-    node: '26',
     repeats: true,
     libraries: 'test/clients',
   },
@@ -154,8 +151,6 @@ export const groups: Readonly<Record<string, TestGroup>> = {
       ...below('src', 'platforms/sim database/types'),
       ...below('test', 'model compat/check-aof'),
     ],
-    // The simulator takes less CPU time there.
-    node: '26',
     repeats: true,
     isParallel: true,
     hasNoDeadlines: true,

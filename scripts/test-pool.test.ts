@@ -20,9 +20,9 @@ async function run(
   timeoutMs?: number,
 ) {
   const jobs = Object.entries(programs).map(([name, code]) => {
-    const script = join(directory, `${name}.cjs`);
-    writeFileSync(script, `const { test } = require('node:test'); ${code}`);
-    return { name, script, files: [`${name}.test.ts`] };
+    const file = `${name}.test.ts`;
+    writeFileSync(join(directory, file), `const { test } = require('node:test'); ${code}`);
+    return { name, files: [file] };
   });
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
   const lines: string[] = [];
@@ -31,7 +31,7 @@ async function run(
     resultsDirectory: directory,
     concurrency: 2,
     isVerbose: true,
-    commandFor: () => ({ node: process.execPath, options: [], env, format: 'tap', timeoutMs }),
+    commandFor: () => ({ cwd: directory, options: [], env, format: 'tap', timeoutMs }),
     print: (line) => lines.push(line),
   });
   return { hasPassed, log: lines.join('\n') };
@@ -58,7 +58,7 @@ test('a test that exits with status 0 fails its job', async (t) => {
   const exits = "test('one', () => process.exit(0)); test('two', () => {});";
   const { hasPassed, log } = await run(scratch(t), { exits });
   assert.equal(hasPassed, false);
-  assert.match(log, /exited before its tests had finished/);
+  assert.match(log, /^not ok 0 - exits ended with status 0 and no failed test$/m);
 });
 
 test('a job that does not end is stopped and named', async (t) => {
@@ -73,8 +73,7 @@ test('a run passes only if every process reports its tests and exits normally', 
   assert.equal((await run(directory, { good })).hasPassed, true);
   const { hasPassed, log } = await run(directory, {
     crashes: `${good} process.on('exit', () => { process.exitCode = 3; });`,
-    // Its parent is `node --test`.
-    unreported: "process.kill(process.ppid, 'SIGKILL');",
+    unreported: "process.kill(process.pid, 'SIGKILL');",
   });
   assert.equal(hasPassed, false);
   assert.equal(countTests(log, 0).failed, 2);

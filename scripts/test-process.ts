@@ -1,15 +1,13 @@
 /**
- * Runs one job, which is a test file or a batch, with `node --test`.
- *
- * Given several files, `node --test` sorts them by name and reports them in that order, and before
- * Node 20.10 it runs only one at a time on two cores. Each job therefore gets its own command.
+ * Runs one job, which is a test file or a batch, in a process of its own. Given all files,
+ * `node --test` would start them by name instead of the longest first.
  *
  * (1) A process that fails, or that ends without its totals, counts as at least one failed test.
  * (2) The output has no totals, so that the only totals in a log are those of the whole run.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -19,18 +17,16 @@ import type { ReportedTest } from './test-reporter.ts';
 export interface Job {
   /** The name in the progress report. */
   readonly name: string;
-  /** The absolute path of the script. */
-  readonly script: string;
-  /** The sources of its test files, relative to the project. */
+  /** Its test files, relative to the command's directory. */
   readonly files: readonly string[];
 }
 
 export interface Command {
-  readonly node: string;
+  readonly cwd: string;
   readonly options: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly format: 'spec' | 'tap';
-  /** Node's own timeout is missing in early releases, and cannot stop a loop in later ones. */
+  /** Node's own timeout cannot stop a loop. */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -45,8 +41,7 @@ export interface Outcome {
   readonly seconds: number;
 }
 
-const reporterUrl = new URL('test-reporter.js', import.meta.url).href;
-const guardUrl = new URL('test-exit-guard.js', import.meta.url).href;
+const reporterUrl = new URL('test-reporter.ts', import.meta.url).href;
 const totalLine = /^[#ℹ] (tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) ([\d.]+)$/;
 
 const children = new Set<ChildProcess>();
@@ -57,16 +52,24 @@ export function killJobs(): void {
 
 export async function runJob(
   job: Job,
-  { env, format, node, options, timeoutMs }: Command,
+  { cwd, env, format, options, timeoutMs }: Command,
   print: (line: string) => void,
 ): Promise<Outcome> {
-  const scratch = mkdtempSync(join(tmpdir(), 'starling-report-'));
-  const report = join(scratch, 'tests.jsonl');
-  const reporter = `${reporterUrl}?${new URLSearchParams({ format, path: report })}`;
+  using scratch = mkdtempDisposableSync(join(tmpdir(), 'starling-report-'));
+  const report = join(scratch.path, 'tests.jsonl');
+  const reporters = [
+    ...[`--test-reporter=${format}`, '--test-reporter-destination=stdout'],
+    ...[`--test-reporter=${reporterUrl}`, `--test-reporter-destination=${report}`],
+  ];
+  // A single file needs no `--test`, which the processes that it forks would inherit.
+  const batch = job.files.length > 1 ? ['--test', '--test-isolation=none'] : [];
   const startMs = performance.now();
-  const guard = `--import=${guardUrl}?${new URLSearchParams({ script: job.script })}`;
-  const args = [...options, guard, '--test', `--test-reporter=${reporter}`, job.script];
-  const child = spawn(node, args, { env, stdio: ['ignore', 'pipe', 'pipe'], timeout: timeoutMs });
+  const child = spawn(process.execPath, [...options, ...reporters, ...batch, ...job.files], {
+    cwd,
+    env,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    timeout: timeoutMs,
+  });
   children.add(child);
   const printed = new Map<string, number>();
   createInterface(child.stderr).on('line', print);
@@ -86,7 +89,6 @@ export async function runJob(
     totals.fail++;
   }
   const tests = testsOf(job, existsSync(report) ? readFileSync(report, 'utf8') : '');
-  rmSync(scratch, { recursive: true, force: true });
   return { totals, tests, secondsByFile: share(seconds, job, tests), seconds };
 }
 
@@ -105,7 +107,7 @@ function testsOf({ files }: Job, report: string): Outcome['tests'] {
   const lines = report.split('\n').slice(0, -1);
   return lines.map((line) => {
     const test: ReportedTest = JSON.parse(line);
-    const source = test.file?.replaceAll('\\', '/').replace(/\.js$/, '.ts');
+    const source = test.file?.replaceAll('\\', '/');
     file = files.find((one) => source?.endsWith(`/${one}`)) ?? file;
     return { ...test, file };
   });

@@ -8,9 +8,8 @@
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const committed = fileURLToPath(new URL('../../scripts/test-timings.tsv', import.meta.url));
+const committed = join(import.meta.dirname, 'test-timings.tsv');
 
 export class Timings {
   readonly #group: string;

@@ -6,18 +6,14 @@
  * With words, a file runs only if its path contains one of them. Without a group, the quick tests
  * run, or the tests of all groups that match the words. `--help` lists the groups.
  */
-import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join, posix } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { installLibraries } from './libraries.ts';
+import { cacheDirectory, root, testFiles } from './project.ts';
 import { alone, batched } from './test-batches.ts';
 import { checkGroups, groups, isIn, type TestGroup, warmingUp } from './test-groups.ts';
 import { runPool } from './test-pool.ts';
 import { type Command, type Job, killJobs } from './test-process.ts';
-
-const root = fileURLToPath(new URL('../..', import.meta.url));
-const dist = join(root, 'dist');
 
 /** A file or batch of unit tests that takes longer than this is assumed to hang. */
 const usualTimeoutMs = 300_000;
@@ -35,12 +31,6 @@ const longTimeoutMs = process.env.STARLING_THOROUGH === '1' ? 1_800_000 : 900_00
 const avoidExitDeadlock = '--no-concurrent-recompilation';
 /** These save CPU time, at the cost of longer pauses. */
 const thrift = ['--single-threaded-gc', '--max-semi-space-size=64'];
-/**
- * Most code of a test runs only briefly. With its defaults, Node 20 spends up to a third of the
- * CPU time in the optimizing compiler, so these make it start later and inline less. Later releases
- * have a cheaper compiler for such code, and no longer accept the first flag.
- */
-const lessCompilation = ['--interrupt-budget=600000', '--max-inlined-bytecode-size-cumulative=200'];
 
 const usage = `npm test -- [--GROUP [--without-GROUP]...] [WORD]...
 
@@ -61,11 +51,6 @@ function fail(complaint: string): never {
   process.exit(1);
 }
 
-async function nodeOf({ node }: TestGroup): Promise<string> {
-  if (node === undefined) return process.execPath;
-  return (await import('../test/runtimes/installed.ts')).installNode(node);
-}
-
 /** One core is left for the servers, except that unit and system tests use both of two cores. */
 function concurrencyOf({ isParallel }: TestGroup): number {
   const cores = availableParallelism();
@@ -74,8 +59,7 @@ function concurrencyOf({ isParallel }: TestGroup): number {
 
 function limitsOf(group: TestGroup, timeoutMs: number): Pick<Command, 'options' | 'timeoutMs'> {
   if (group.hasNoDeadlines) return { options: [avoidExitDeadlock, ...thrift] };
-  const isNode20 = group.node === undefined && process.versions.node.startsWith('20.');
-  return { options: [avoidExitDeadlock, ...(isNode20 ? lessCompilation : [])], timeoutMs };
+  return { options: [avoidExitDeadlock], timeoutMs };
 }
 
 function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
@@ -83,10 +67,10 @@ function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
   const usesDefaults = files.every((file) => isIn(file, warmingUp));
   return {
     ...(!usesDefaults && { STARLING_WARM_UP: 'no' }),
+    // Without a cache, each process would spend seconds removing the types from the sources.
+    NODE_COMPILE_CACHE: join(cacheDirectory, 'compiled'),
     ...process.env,
     ...(name === 'direct' && { STARLING_DIRECT_SOCKETS: '1' }),
-    // The quick tests download nothing, and Node 20 would parse this file in every process.
-    ...(name === 'quick' && { NODE_EXTRA_CA_CERTS: undefined }),
     STARLING_QUICK: name === 'quick' ? '1' : undefined,
   };
 }
@@ -108,8 +92,7 @@ const name = flag?.slice(2) ?? (words.length > 0 ? 'unit' : 'quick');
 const group = groupNamed(name);
 const searchesAllGroups = flag === undefined && words.length > 0;
 
-const sources = Object.keys(JSON.parse(readFileSync(join(dist, 'compiled.json'), 'utf8')));
-const tests = sources.filter((source) => source.endsWith('.test.ts')).sort();
+const tests = testFiles();
 checkGroups(tests);
 const chosen = tests
   .filter((file) => searchesAllGroups || isIn(file, group))
@@ -131,19 +114,18 @@ if (!isUnit || chosen.some((file) => file.startsWith('test/'))) {
 }
 const timeoutMs = isUnit && words.length === 0 ? usualTimeoutMs : longTimeoutMs;
 const command: Omit<Command, 'env'> = {
-  node: await nodeOf(group),
+  cwd: root,
   format: process.stdout.isTTY ? 'spec' : 'tap',
   ...limitsOf(group, timeoutMs),
 };
-const jobs =
-  words.length === 0 ? batched(dist, name, chosen) : chosen.map((file) => alone(dist, file));
+const jobs = words.length === 0 ? batched(name, chosen) : chosen.map(alone);
 process.on('SIGTERM', () => {
   killJobs();
   process.exit(143);
 });
 const hasPassed = await runPool(jobs, {
   group: name,
-  resultsDirectory: process.env.STARLING_TEST_RESULTS || join(dist, 'test-results'),
+  resultsDirectory: process.env.STARLING_TEST_RESULTS || join(cacheDirectory, 'test-results'),
   concurrency: Math.min(...involved.map(concurrencyOf)),
   isVerbose: words.length > 0 || Boolean(process.env.CI),
   commandFor: (job) => ({ ...command, env: environmentOf(name, job) }),

@@ -11,7 +11,6 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { checkBans } from './tidy/bans.ts';
 import { checkImports, checkPureConfig } from './tidy/imports.ts';
 import { checkLinks } from './tidy/links.ts';
@@ -82,7 +81,7 @@ function entriesOf(directory: string): import('node:fs').Dirent[] {
 }
 
 function main(): void {
-  const root = fileURLToPath(new URL('../..', import.meta.url));
+  const root = join(import.meta.dirname, '..');
   const files = readTree(root);
   const problems = [...tidy(files), ...checkDocuments(root)];
   for (const problem of problems) console.log(problem);
@@ -90,4 +89,4 @@ function main(): void {
   process.exitCode = problems.length === 0 ? 0 : 1;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) main();
+if (import.meta.main) main();

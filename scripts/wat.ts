@@ -6,13 +6,13 @@
  *   npm run wat
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import loadWabt from 'wabt';
 import { limits } from './layers.ts';
 import { pathsBelow } from './paths-below.ts';
 import { expandMacros } from './wat-macros.ts';
 
-const source = fileURLToPath(new URL('../../src/', import.meta.url));
+const source = join(import.meta.dirname, '../src/');
 
 export interface CompiledModule {
   readonly path: string;
@@ -48,6 +48,6 @@ ${lines.map((line) => ` ${line}`).join('\n')}
 `;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   for (const { path, text } of await compileAll()) writeFileSync(path, text);
 }

@@ -122,7 +122,7 @@ async function bull(at: Address, isCluster = false): Promise<Clients> {
 
 /** Needs Debian's python3-celery and python3-redis. */
 async function celery(port: Address): Promise<Clients> {
-  const path = new URL('../../../bench/applications/celery-tasks.py', import.meta.url);
+  const path = new URL('celery-tasks.py', import.meta.url);
   const [worker, producer] = ['worker', 'producer'].map((role) =>
     spawn('/usr/bin/python3', [fileURLToPath(path), `${port}`, role], {
       env: { ...process.env, PYTHONWARNINGS: 'ignore' },

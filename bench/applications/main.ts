@@ -2,7 +2,7 @@
  * Measures the server's CPU time under real libraries and at fixed request rates. Such a server is
  * far from saturated, and most of its requests arrive alone.
  *
- *   node dist/bench/applications/main.js [ROW...] [--only SETUP] [--against 'NAME=COMMAND']...
+ *   node bench/applications/main.ts [ROW...] [--only SETUP] [--against 'NAME=COMMAND']...
  *
  * A row is a key of `libraries`, `rates` or `added` (what the AOF and a replica add at a fixed
  * rate). Each library runs in the setups `plain` and `durable`, which has the AOF and a replica.

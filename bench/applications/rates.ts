@@ -1,5 +1,5 @@
 /** Sends the session mix, whose commands are plain, at fixed rates to servers that have run it. */
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { sized } from '../figures/measurement.ts';
 import { report } from '../figures/summary.ts';
 import { encode } from '../harness/commands.ts';
@@ -19,7 +19,7 @@ const roundSeconds = sized(1, 0.1);
 const warmUpRate = 5000;
 
 export async function measureRates(peers: Peers): Promise<void> {
-  const stub = fileURLToPath(new URL('../harness/node-stub.js', import.meta.url));
+  const stub = join(import.meta.dirname, '../harness/node-stub.ts');
   const all: Peers = new Map([...peers, ['Node.js alone', [process.execPath, stub]]]);
   const groups = (await startAll(all)).map((server) => [server]);
   await warmUp(groups, sized(16, 0.1));

@@ -1,7 +1,7 @@
 /**
  * Measures the CPU time of the work that a cluster adds, beside Redis and Valkey.
  *
- *   node dist/bench/cluster-cost/main.js six|thousand [ROW...] [--against 'NAME=COMMAND']...
+ *   node bench/cluster-cost/main.ts six|thousand [ROW...] [--against 'NAME=COMMAND']...
  *
  * `six` runs three primaries and three replicas. `thousand` runs one node of a large cluster.
  * `--against` adds a server, such as another build.

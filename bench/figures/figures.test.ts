@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { compareRuns } from './agreement.ts';
@@ -60,7 +61,7 @@ test('the page has the measured sections, and says if one was measured at anothe
 });
 
 test('the README has the stored figures, and each of them is on the performance page', () => {
-  const root = new URL('../../../', import.meta.url);
+  const root = new URL('../../', import.meta.url);
   const run = readRun(fileURLToPath(new URL('bench/results', root)));
   const readme = readFileSync(new URL('README.md', root), 'utf8');
   assert.equal(withReadmeFigures(readme, run), readme, 'run `npm run figures -- --render`');
@@ -75,7 +76,7 @@ test('the README has the stored figures, and each of them is on the performance 
 });
 
 test('the README leads with the embedded applications, whose figures are on the page', () => {
-  const run = new Map(readRun(fileURLToPath(new URL('../../../bench/results', import.meta.url))));
+  const run = new Map(readRun(join(import.meta.dirname, '../results')));
   const ratios = { 'Geometric mean': 4, A: 2, B: 8 };
   const measurements = ['one core', 'two cores', 'one core, floor'].flatMap((kind, i) =>
     Object.entries(ratios).map(([title, ratio]) => ({

@@ -3,7 +3,7 @@
  * Starling without direct sockets, it uses Node's internal socket API. It parses nothing: it counts
  * the asterisks in its input, so no argument may contain one.
  *
- *   node dist/bench/harness/node-stub.js --port PORT
+ *   node bench/harness/node-stub.ts --port PORT
  */
 
 import { Failure } from '../../src/common/platform/failure.ts';

@@ -2,11 +2,10 @@
 import { execFile, execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { onClientCore, temporaryDirectory } from './server.ts';
 
-const source = fileURLToPath(new URL('../../../bench/harness/paced-client.c', import.meta.url));
+const source = join(import.meta.dirname, 'paced-client.c');
 
 export interface Sample {
   /** On the clock of `process.hrtime`. */

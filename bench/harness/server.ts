@@ -13,7 +13,6 @@ import { linkSync, mkdirSync, mkdtempSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 import { ServerProcess } from '../../test/server-process.ts';
 import { Connection } from './connection.ts';
@@ -29,9 +28,7 @@ const retryMs = 5;
  * The benchmark runs the bundle, as users do. The bundle is about 10% faster than the unbundled
  * modules.
  */
-const starlingPath = fileURLToPath(
-  new URL('../../package/bin/starling-server.js', import.meta.url),
-);
+const starlingPath = join(import.meta.dirname, '../../dist/package/bin/starling-server.js');
 export const starlingProgram: readonly string[] = [process.execPath, starlingPath];
 const programs: Record<ServerName, readonly string[]> = {
   redis: ['redis-server'],
@@ -60,7 +57,7 @@ export function parseVersion(line: string): string {
 export const authorityPath = certificatePath('authority.crt');
 
 function certificatePath(name: string): string {
-  return fileURLToPath(new URL(`../../../test/certificates/${name}`, import.meta.url));
+  return join(import.meta.dirname, `../../test/certificates/${name}`);
 }
 
 function tlsArgs(port: number): readonly string[] {

@@ -3,7 +3,7 @@
  * fastest round, because other load on the machine can only make a round slower. Compare ratios
  * within one run, never absolute results from different machines.
  *
- *   node dist/bench/micro/number.js
+ *   node bench/micro/number.ts
  */
 
 const roundMs = 60;

@@ -1,7 +1,7 @@
 /**
  * Benchmarks RDB saving and loading in memory, in nanoseconds per key or collection element.
  *
- *   node dist/bench/micro/rdb.js [keys]
+ *   node bench/micro/rdb.ts [keys]
  */
 import { latin1Bytes } from '../../src/common/base/bytes.ts';
 import { Prng } from '../../src/common/base/prng.ts';

@@ -25,7 +25,7 @@ export default defineConfig({
     .filter((name) => name !== 'docs' && !name.endsWith('.md'))
     .map((name) => `${name}/**`),
   outDir: join(root, 'dist', 'site'),
-  cacheDir: join(root, 'dist', 'site-cache'),
+  cacheDir: join(root, 'node_modules', '.cache', 'starling', 'site'),
   rewrites: sitePath,
   ignoreDeadLinks: 'localhostLinks',
   markdown: markdownOptions(base),
@@ -40,7 +40,7 @@ export default defineConfig({
   },
   buildEnd({ outDir }) {
     for (const path of downloads) cpSync(join(root, path), join(outDir, sitePath(path)));
-    const playground = join(root, 'dist', 'scripts', 'playground.js');
+    const playground = join(root, 'scripts', 'playground.ts');
     execFileSync(process.execPath, [playground, '--out', join(outDir, 'playground')]);
   },
 });

@@ -18,17 +18,17 @@ export const browserTargets = ['chrome111', 'firefox115', 'safari16.4'];
 
 type Options = BuildOptions & { readonly write: false };
 
-/** Returns the text of each file, by name. `compiled` is the directory of the compiled sources. */
+/** Returns the text of each file, by name. */
 export async function browserFiles(
-  compiled: string,
+  sources: string,
   options: Options,
 ): Promise<Record<string, string>> {
   const { outputFiles } = await build({
     ...options,
-    ...forBrowsers(compiled),
+    ...forBrowsers(sources),
     stdin: {
-      contents: "import { open } from './index.js'; globalThis.Starling = { open };",
-      resolveDir: join(compiled, 'api', 'browser'),
+      contents: "import { open } from './index.ts'; globalThis.Starling = { open };",
+      resolveDir: join(sources, 'api', 'browser'),
     },
   });
   return {
@@ -36,15 +36,15 @@ export async function browserFiles(
     'browser.js': "import './browser-script.js';\nexport const { open } = globalThis.Starling;\n",
     'browser.d.ts': declarationsOf('api/browser'),
     'ioredis-browser.js': ioredisPageModule('ioredis-browser-code.js'),
-    'ioredis-browser-code.js': await ioredisCode(compiled, options, 'index.js'),
-    'vite-crypto.js': await ioredisCode(compiled, options, 'crypto.js'),
+    'ioredis-browser-code.js': await ioredisCode(sources, options, 'index.ts'),
+    'vite-crypto.js': await ioredisCode(sources, options, 'crypto.ts'),
     ...viteFiles,
   };
 }
 
 /** ioredis needs the application's polyfills of `buffer` and `events`, so this code shares them. */
-async function ioredisCode(compiled: string, options: Options, entry: string): Promise<string> {
-  const timers = join(compiled, 'api', 'browser', 'stand-ins', 'timers.js');
+async function ioredisCode(sources: string, options: Options, entry: string): Promise<string> {
+  const timers = join(sources, 'api', 'browser', 'stand-ins', 'timers.ts');
   const withPolyfills: Plugin = {
     name: 'with polyfills',
     setup: ({ onLoad, onResolve }) => {
@@ -54,10 +54,10 @@ async function ioredisCode(compiled: string, options: Options, entry: string): P
       onLoad({ filter: /./, namespace: 'global' }, () => ({
         contents: 'const own = Buffer; export { own as Buffer };',
       }));
-      onLoad({ filter: /[\\/]node[\\/]timers\.js$/ }, () => ({
+      onLoad({ filter: /[\\/]node[\\/]timers\.ts$/ }, () => ({
         contents: `export * from ${JSON.stringify(timers)};`,
       }));
-      onLoad({ filter: /[\\/]node[\\/]builtin\.js$/ }, () => ({ contents: 'export let builtin;' }));
+      onLoad({ filter: /[\\/]node[\\/]builtin\.ts$/ }, () => ({ contents: 'export let builtin;' }));
     },
   };
   const { outputFiles } = await build({
@@ -66,7 +66,7 @@ async function ioredisCode(compiled: string, options: Options, entry: string): P
     target: browserTargets,
     format: 'esm',
     banner: {},
-    entryPoints: [join(compiled, 'api', 'browser', 'ioredis', entry)],
+    entryPoints: [join(sources, 'api', 'browser', 'ioredis', entry)],
     plugins: [withPolyfills],
   });
   return outputFiles[0].text;
@@ -77,8 +77,8 @@ async function ioredisCode(compiled: string, options: Options, entry: string): P
  * `src/platforms/node` and the files of the test kit that `isAbsent` selects become empty, so the
  * bundle must not use what it imports from them.
  */
-export function forBrowsers(compiled: string, isAbsent = (_path: string): boolean => false) {
-  const standIn = (name: string): string => join(compiled, 'api', 'browser', 'stand-ins', name);
+export function forBrowsers(sources: string, isAbsent = (_path: string): boolean => false) {
+  const standIn = (name: string): string => join(sources, 'api', 'browser', 'stand-ins', name);
   const withoutNode: Plugin = {
     name: 'without Node.js',
     setup: ({ onLoad, onResolve }) => {
@@ -86,9 +86,9 @@ export function forBrowsers(compiled: string, isAbsent = (_path: string): boolea
       // A CommonJS module can be asked for any export.
       const nothing = { contents: 'module.exports = {};' };
       onResolve({ filter: /^node:/ }, () => empty);
-      onResolve({ filter: /\/node\/timers\.js$/ }, () => ({ path: standIn('timers.js') }));
+      onResolve({ filter: /\/node\/timers\.ts$/ }, () => ({ path: standIn('timers.ts') }));
       onResolve({ filter: /\/node\// }, ({ path, resolveDir }) =>
-        resolve(resolveDir, path).startsWith(join(compiled, 'platforms', 'node'))
+        resolve(resolveDir, path).startsWith(join(sources, 'platforms', 'node'))
           ? empty
           : undefined,
       );
@@ -105,7 +105,7 @@ export function forBrowsers(compiled: string, isAbsent = (_path: string): boolea
     minify: true,
     // No `lineLimit`: Vite indents the script, which changes a string that continues on a new line.
     banner: { js: '"use strict";' },
-    inject: [standIn('globals.js')],
+    inject: [standIn('globals.ts')],
     plugins: [withoutNode],
   } satisfies BuildOptions;
 }

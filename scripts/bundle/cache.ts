@@ -10,10 +10,9 @@ import { once } from 'node:events';
 import { renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
-import { fileURLToPath } from 'node:url';
 import { cachePathOf, exportsOf, scriptFrom } from '../../src/apps/programs/code-cache.ts';
 
-const program = fileURLToPath(import.meta.url);
+const program = import.meta.filename;
 
 /**
  * Creates the cache in a child process. The cache is optional, so a failure (for example, if the
@@ -43,4 +42,4 @@ async function main(scriptPath: string): Promise<void> {
   renameSync(beside, path);
 }
 
-if (process.argv[1] === program) await main(process.argv[2]);
+if (import.meta.main) await main(process.argv[2]);

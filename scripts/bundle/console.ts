@@ -10,11 +10,10 @@
  * (1) The page has no external resources and no inline scripts or styles, because the server's
  *     Content Security Policy forbids both.
  */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
-import { pathsBelow } from '../paths-below.ts';
 
 /** Returns a CommonJS module that exports the gzipped files in base64, keyed by path. */
 export async function consoleScriptOf(root: string): Promise<string> {
@@ -61,14 +60,4 @@ async function consoleFiles(root: string): Promise<(readonly [name: string, Uint
     .replace('style.css', addressOf('.css'))
     .replace('main.js', addressOf('.js'));
   return [['index.html', Buffer.from(document)], ...assets];
-}
-
-/**
- * Returns the latest modification time of the console's sources. `run.js` does not compile the
- * views or the style sheet, so it does not notice when they change.
- */
-export function consoleChangedMs(root: string): number {
-  const source = join(root, 'src', 'apps', 'console');
-  const names = pathsBelow(source);
-  return Math.max(...names.map((name) => statSync(join(source, name)).mtimeMs));
 }

@@ -6,9 +6,8 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const root = fileURLToPath(new URL('../../..', import.meta.url));
+import { cacheDirectory, root } from '../project.ts';
 
 const entryDirectories = [
   'api/browser',
@@ -17,7 +16,7 @@ const entryDirectories = [
   'api/testkit',
   'api/testkit/lab',
 ] as const;
-const output = join(root, 'dist', 'declarations');
+const output = join(cacheDirectory, 'declarations');
 const partExport = /^export (?:type )?\* from '(.*)\.ts';\r?\n/gm;
 const ownImport = /^import .* from '\.\.?\/.*';\r?\n/gm;
 let isWritten = false;
@@ -42,9 +41,8 @@ function writeAll(): void {
   execFileSync(
     process.execPath,
     [
-      // Node before 20.10 cannot load `bin/tsc`, which is an ES module without an extension.
-      join(root, 'node_modules', 'typescript', 'lib', 'tsc.js'),
-      ...['--ignoreConfig', '--noCheck', '--noResolve', '--lib', 'es2023', '--outDir', output],
+      join(root, 'node_modules', 'typescript', 'bin', 'tsc'),
+      ...['--ignoreConfig', '--noCheck', '--noResolve', '--lib', 'esnext', '--outDir', output],
       ...['--declaration', '--emitDeclarationOnly', '--isolatedDeclarations'],
       ...['--rootDir', join(root, 'src')],
       ...entryDirectories.flatMap(sourcesOf),

@@ -10,27 +10,27 @@ import { deferredImports } from './deferred.ts';
 test('a deferred module runs once, when it is first used', async (t) => {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'starling-deferred-')));
   t.after(() => rmSync(root, { recursive: true }));
-  const directory = join(root, 'dist', 'src');
+  const directory = join(root, 'src');
   mkdirSync(directory, { recursive: true });
-  writeFileSync(join(directory, 'shared.js'), "steps.push('shared'); export const base = 3;\n");
-  writeFileSync(join(directory, 'own.js'), "steps.push('own'); export const more = 4;\n");
-  const part = `import { more } from "./own.js";
-import { base } from "./shared.js";
+  writeFileSync(join(directory, 'shared.ts'), "steps.push('shared'); export const base = 3;\n");
+  writeFileSync(join(directory, 'own.ts'), "steps.push('own'); export const more = 4;\n");
+  const part = `import { more } from "./own.ts";
+import { base } from "./shared.ts";
 export const value = base + more;
 export class Box { value = value; }
 `;
-  writeFileSync(join(directory, 'part.js'), part);
-  const main = `import "./shared.js";
-import * as deferredPart from "./part.js";
+  writeFileSync(join(directory, 'part.ts'), part);
+  const main = `import "./shared.ts";
+import * as deferredPart from "./part.ts";
 steps.push('main');
 steps.push(deferredPart.value + new deferredPart.Box().value);
 `;
-  writeFileSync(join(directory, 'main.js'), main);
+  writeFileSync(join(directory, 'main.ts'), main);
   const { outputFiles } = await build({
-    entryPoints: [join(directory, 'main.js')],
+    entryPoints: [join(directory, 'main.ts')],
     bundle: true,
     write: false,
-    plugins: [deferredImports([join(directory, 'main.js')])],
+    plugins: [deferredImports([join(directory, 'main.ts')])],
   });
   const steps: unknown[] = [];
   runInNewContext(outputFiles[0].text, { steps });

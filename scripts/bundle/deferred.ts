@@ -17,14 +17,16 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { javascriptOf } from './javascript.ts';
 
 const deferredImport = /^import \* as (deferred\w*) from ["']([^"']+)["'];$/gm;
-const staticImport = /^(?:import|export)\s(?:[^;"'()=]*?\sfrom\s)?\s*["']([^"']+)["'];$/gm;
+const staticImport =
+  /^(?:import|export)\s(?!type\s)(?:[^;"'()=]*?\sfrom\s)?\s*["']([^"']+)["'];$/gm;
 const exportList = /^export \{([^}]*)\};$/m;
 const marker = '?deferred';
 
 /**
- * `entries` are the compiled files from which the bundle starts. The deferred modules are built
+ * `entries` are the files from which the bundle starts. The deferred modules are built
  * separately, with `plugins`.
  */
 export function deferredImports(entries: readonly string[], plugins: Plugin[] = []): Plugin {
@@ -33,8 +35,8 @@ export function deferredImports(entries: readonly string[], plugins: Plugin[] = 
   const involved = [...eager].flatMap(([path, code]) =>
     [...code.matchAll(deferredImport)].flatMap(([, , target]) => [path, target]),
   );
-  const names = new Set(involved.map((path) => basename(path, '.js')));
-  const filter = new RegExp(`[\\\\/](?:${[...names].join('|')})\\.js$`);
+  const names = new Set(involved.map((path) => basename(path, '.ts')));
+  const filter = new RegExp(`[\\\\/](?:${[...names].join('|')})\\.ts$`);
   return {
     name: 'deferred imports',
     setup: ({ initialOptions, onLoad, onResolve }) => {
@@ -53,8 +55,8 @@ export function deferredImports(entries: readonly string[], plugins: Plugin[] = 
       }));
       onLoad({ filter }, async ({ path, suffix }) => {
         if (suffix === marker) return { contents: await asFunction(path, eager, options) };
-        const code = eager.get(path);
-        return code?.includes('* as deferred') ? { contents: withLoaders(code) } : undefined;
+        if (!eager.get(path)?.includes('* as deferred')) return undefined;
+        return { contents: withLoaders(await javascriptOf(path)) };
       });
     },
   };
@@ -140,7 +142,7 @@ export const withoutTypeCommands: Plugin = {
   name: 'types without their commands',
   setup: ({ onLoad }) => {
     const filter =
-      /[\\/]src[\\/]database[\\/]types[\\/](?:[\w-]+[\\/]){1,2}(?:commands|rows|docs)\.js$/;
+      /[\\/]src[\\/]database[\\/]types[\\/](?:[\w-]+[\\/]){1,2}(?:commands|rows|docs)\.ts$/;
     onLoad({ filter }, ({ path }) => {
       const exported = readFileSync(path, 'utf8').matchAll(/\b\w+(?:Commands|Rows|Docs|Work)\b/g);
       const names = new Set([...exported].map(([name]) => name));
@@ -158,7 +160,7 @@ export const withoutTypeCommands: Plugin = {
 export const withoutTypeImplementations: Plugin = {
   name: 'types without their implementations',
   setup: ({ onLoad }) => {
-    const filter = /[\\/]src[\\/]database[\\/]types[\\/][\w-]+[\\/]implementation\.js$/;
+    const filter = /[\\/]src[\\/]database[\\/]types[\\/][\w-]+[\\/]implementation\.ts$/;
     const contents = 'export const implementation = {}, states = {}, definitions = {};';
     onLoad({ filter }, () => ({ contents }));
   },

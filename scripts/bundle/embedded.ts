@@ -14,7 +14,6 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { deflateRaw } from 'node:zlib';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
@@ -23,8 +22,8 @@ import { deferredImports } from './deferred.ts';
 import { plainPrivateNames } from './private-names.ts';
 
 export interface EmbeddedParts {
-  /** The directory of the compiled sources. */
-  readonly compiled: string;
+  /** The directory of the sources. */
+  readonly sources: string;
   readonly options: BuildOptions & { readonly write: false };
   /** The plugins that put the code of background jobs into a bundle. */
   readonly plugins: readonly Plugin[];
@@ -44,7 +43,7 @@ export async function embeddedFiles(parts: EmbeddedParts): Promise<Record<string
     const { outputFiles } = await build({
       ...parts.options,
       format: name.endsWith('.cjs') ? 'cjs' : 'esm',
-      entryPoints: [join(parts.compiled, 'api', 'embedded', 'index.js')],
+      entryPoints: [join(parts.sources, 'api', 'embedded', 'index.ts')],
       minifyWhitespace: true,
       lineLimit: 200,
       external: [`./${script}`],
@@ -62,8 +61,8 @@ export async function embeddedFiles(parts: EmbeddedParts): Promise<Record<string
 
 /** Returns a script whose value is a function that returns the exports of `program.ts`. */
 async function serverProgram(parts: EmbeddedParts): Promise<Buffer> {
-  const { compiled, consoleScript, options, plugins } = parts;
-  const entry = join(compiled, 'api', 'embedded', 'server', 'program.js');
+  const { sources, consoleScript, options, plugins } = parts;
+  const entry = join(sources, 'api', 'embedded', 'server', 'program.ts');
   const files = `()=>{const module={};${consoleScript}return module.exports}`;
   const { outputFiles } = await build({
     ...options,
@@ -85,11 +84,11 @@ async function serverProgram(parts: EmbeddedParts): Promise<Buffer> {
 }
 
 /** Returns an expression whose value is a function that returns the exports of the unpacker. */
-async function unpackerCode({ compiled, options }: EmbeddedParts): Promise<string> {
+async function unpackerCode({ sources, options }: EmbeddedParts): Promise<string> {
   const { outputFiles } = await build({
     ...options,
     format: 'cjs',
-    entryPoints: [join(compiled, 'api', 'embedded', 'unpack-program.js')],
+    entryPoints: [join(sources, 'api', 'embedded', 'unpack-program.ts')],
     minify: true,
   });
   return `(function(require){const module={exports:{}};${outputFiles[0].text}return module.exports})`;
@@ -152,7 +151,7 @@ function programCode(locator: string, script: string, unpacker: string): Plugin 
     }`;
   return {
     name: 'code of the server',
-    setup: ({ onLoad }) => onLoad({ filter: /[\\/]program-code\.js$/ }, () => ({ contents })),
+    setup: ({ onLoad }) => onLoad({ filter: /[\\/]program-code\.ts$/ }, () => ({ contents })),
   };
 }
 
@@ -173,7 +172,7 @@ const cacheProgram = `
 
 /** Creates the code cache in a child process. A failure only prints a warning; see (2). */
 export async function makeEmbeddedCache(): Promise<void> {
-  const api = fileURLToPath(new URL('../../package/embedded.cjs', import.meta.url));
+  const api = join(import.meta.dirname, '../../dist/package/embedded.cjs');
   const env = { ...process.env, STARLING_SAVE_CACHE: 'embedded' };
   await promisify(execFile)(process.execPath, ['-e', cacheProgram, api], { env }).catch(
     ({ stderr }) => process.stderr.write(`starling/embedded has no code cache: ${stderr}\n`),

@@ -3,25 +3,25 @@
  * simulation. The lab becomes a separate script next to the package's main script. It contains only
  * the lab and the simulator, and imports all other modules from the main script.
  */
-import { readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { type BuildOptions, type BuildResult, build, type Plugin } from 'esbuild';
 import { withLoaders } from './deferred.ts';
+import { javascriptOf } from './javascript.ts';
 
-const entry = ['api', 'testkit', 'lab', 'index.js'];
+const entry = ['api', 'testkit', 'lab', 'index.ts'];
 /** Directories that the main script does not include. */
 const ownDirectories = ['platforms/sim', 'api/testkit/lab'];
 
 type Options = BuildOptions & { readonly write: false };
 
 export class LabBundle {
-  readonly #compiled: string;
+  readonly #sources: string;
   readonly #options: Options;
-  /** Modules shared with the main script, by path relative to the compiled sources. */
+  /** Modules shared with the main script, by path relative to the sources. */
   readonly #shared = new Set<string>();
 
-  constructor(compiled: string, options: Options) {
-    this.#compiled = compiled;
+  constructor(sources: string, options: Options) {
+    this.#sources = sources;
     this.#options = options;
   }
 
@@ -30,7 +30,7 @@ export class LabBundle {
     return build({
       ...this.#options,
       format: 'cjs',
-      entryPoints: { lab: join(this.#compiled, ...entry) },
+      entryPoints: { lab: join(this.#sources, ...entry) },
       outExtension: { '.js': '.cjs' },
       external: [mainScript],
       plugins: [this.#sharing(mainScript)],
@@ -44,14 +44,14 @@ export class LabBundle {
       setup: ({ onLoad, onResolve }) => {
         onResolve({ filter: /^\./ }, ({ importer, path }) => {
           const target = resolve(dirname(importer), path);
-          const name = relative(this.#compiled, target).split(sep).join('/');
+          const name = relative(this.#sources, target).split(sep).join('/');
           if (importer === '' || this.#isOwn(target) || path === mainScript) return undefined;
           this.#shared.add(name);
           return { path: name, namespace: 'shared' };
         });
         onLoad({ filter: /./, namespace: 'shared' }, ({ path }) => ({
           contents: `module.exports = require('${mainScript}').modules['${path}'];`,
-          resolveDir: this.#compiled,
+          resolveDir: this.#sources,
         }));
       },
     };
@@ -59,13 +59,13 @@ export class LabBundle {
 
   #isOwn(path: string): boolean {
     return ownDirectories.some((directory) =>
-      path.startsWith(join(this.#compiled, directory) + sep),
+      path.startsWith(join(this.#sources, directory) + sep),
     );
   }
 
   /** Returns a plugin that makes the main script export the shared modules. Call `make` first. */
   exports(): Plugin {
-    const main = join(this.#compiled, 'apps', 'programs', 'main.js');
+    const main = join(this.#sources, 'apps', 'programs', 'main.ts');
     const names = [...this.#shared].sort();
     const imports = names.map((name, i) => `import * as shared${i} from '../../${name}';`);
     const rows = names.map((name, i) => `'${name}': shared${i},`);
@@ -73,8 +73,8 @@ export class LabBundle {
     return {
       name: 'exports for the lab',
       setup: ({ onLoad }) => {
-        onLoad({ filter: /[\\/]programs[\\/]main\.js$/ }, () => {
-          const contents = withLoaders(readFileSync(main, 'utf8'));
+        onLoad({ filter: /[\\/]programs[\\/]main\.ts$/ }, async () => {
+          const contents = withLoaders(await javascriptOf(main));
           const end = contents.lastIndexOf('//# sourceMappingURL');
           return { contents: `${contents.slice(0, end)}${more}${contents.slice(end)}` };
         });

@@ -12,8 +12,8 @@
  *     or remembers the class of its value. The declaration is therefore dropped if the field is
  *     assigned only by the constructor. That does not change what the field reads as.
  */
-import { readFileSync } from 'node:fs';
 import type { Plugin } from 'esbuild';
+import { javascriptOf } from './javascript.ts';
 
 const directories = [
   ...['common/base', 'common/resp', 'storage', 'server'],
@@ -21,11 +21,9 @@ const directories = [
   ...['replication', 'raft', 'shards'].map((name) => `topologies/${name}`),
   ...['platforms/node/direct', 'platforms/node/network'],
 ];
-const filter = new RegExp(
-  `/dist/src/(?:${directories.join('|')})/.*js$`.replaceAll('/', '[\\\\/]'),
-);
+const filter = new RegExp(`/src/(?:${directories.join('|')})/.*\\.ts$`.replaceAll('/', '[\\\\/]'));
 
-// These patterns rely on the way in which esbuild prints the compiled sources.
+// These patterns rely on the way in which esbuild prints the code.
 const topLevelClass = /^(?:export )?class (\w+)( extends .*)? \{\n(.*\n)*?\}$/gm;
 const declaration = /^( {2}(?:static |async |get |set |\*)*)#(\w+)/gm;
 const bareField = /^ {2}#(\w+);$/gm;
@@ -37,7 +35,9 @@ const unsupported = /\bclass\b[\w ]*\{$|#\w+ in /m;
 export const plainPrivateNames: Plugin = {
   name: 'plain private names',
   setup: ({ onLoad }) => {
-    onLoad({ filter }, ({ path }) => ({ contents: withPlainNames(readFileSync(path, 'utf8')) }));
+    onLoad({ filter }, async ({ path }) => ({
+      contents: withPlainNames(await javascriptOf(path)),
+    }));
   },
 };
 

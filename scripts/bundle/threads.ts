@@ -28,16 +28,15 @@ const bootstrap = [
 const processBootstrap =
   "vm.runInThisContext(zlib.brotliDecompressSync(Buffer.from(process.argv[1],'base64'))+'')(require)";
 
-/** `compiled` is the directory of the compiled sources. */
-export async function threadPrograms(compiled: string, options: BuildOptions): Promise<Plugin> {
+export async function threadPrograms(sources: string, options: BuildOptions): Promise<Plugin> {
   const packed = (entry: string, plugins: Plugin[] = []): Promise<string> =>
-    pack({ ...options, entryPoints: [join(compiled, 'platforms', 'node', entry)], plugins });
+    pack({ ...options, entryPoints: [join(sources, 'platforms', 'node', entry)], plugins });
   const [worker, io, beacon, helper, aws] = await Promise.all([
-    packed('worker.js', withJobs(compiled)),
-    packed('io-threads/thread-main.js'),
-    packed('beacon/beacon-thread.js'),
-    packed('mount/helper-main.js'),
-    packed('aws/thread-main.js'),
+    packed('worker.ts', withJobs(sources)),
+    packed('io-threads/thread-main.ts'),
+    packed('beacon/beacon-thread.ts'),
+    packed('mount/helper-main.ts'),
+    packed('aws/thread-main.ts'),
   ]);
   // The code cache would hold a second copy of a literal at the top level.
   return replacement(`
@@ -54,19 +53,19 @@ export async function threadPrograms(compiled: string, options: BuildOptions): P
 }
 
 /** Returns the plugins that add the value types and every `*-job` module of `persistence`. */
-function withJobs(compiled: string): Plugin[] {
-  const jobs = readdirSync(join(compiled, 'database', 'persistence'))
-    .filter((name) => name.endsWith('-job.js'))
-    .map((name) => `database/persistence/${name.slice(0, -'.js'.length)}`);
+function withJobs(sources: string): Plugin[] {
+  const jobs = readdirSync(join(sources, 'database', 'persistence'))
+    .filter((name) => name.endsWith('-job.ts'))
+    .map((name) => `database/persistence/${name.slice(0, -'.ts'.length)}`);
   const entries = ['platforms/node/worker', 'database/types/registry', ...jobs];
   return [
     replacement(`
-      import '../../database/types/registry.js';
-      ${jobs.map((name, i) => `import * as job${i} from '../../${name}.js';`).join('\n')}
+      import '../../database/types/registry.ts';
+      ${jobs.map((name, i) => `import * as job${i} from '../../${name}.ts';`).join('\n')}
       const jobs = { ${jobs.map((name, i) => `'${name}': job${i}`)} };
       export const importJob = (module) => jobs[module];`),
     deferredImports(
-      entries.map((name) => join(compiled, `${name}.js`)),
+      entries.map((name) => join(sources, `${name}.ts`)),
       [withoutTypeCommands, plainPrivateNames],
     ),
     withoutTypeCommands,
@@ -97,14 +96,14 @@ async function pack(options: BuildOptions): Promise<string> {
  * Substitutes `code` for `src/platforms/node/job-code.ts`. The source map still names the original.
  */
 function replacement(code: string): Plugin {
-  const sources = ['../../../../src/platforms/node/job-code.ts'];
+  const sources = ['job-code.ts'];
   const map = { version: 3, sources, names: [], mappings: 'AAAA' };
   const mapText = Buffer.from(JSON.stringify(map)).toString('base64');
   const contents = `${code}\n//# sourceMappingURL=data:application/json;base64,${mapText}`;
   return {
     name: 'code of threads',
     setup: ({ onLoad }) => {
-      onLoad({ filter: /[\\/]job-code\.js$/ }, ({ path }) => ({
+      onLoad({ filter: /[\\/]job-code\.ts$/ }, ({ path }) => ({
         contents,
         resolveDir: dirname(path),
       }));

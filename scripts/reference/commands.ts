@@ -86,7 +86,7 @@ export async function commandsPage(): Promise<string> {
 
 /** Returns the text of each section of the file of replies, without the markers for its test. */
 function repliesByName(): Map<string, string> {
-  const text = readFileSync(new URL(`../../../${repliesPath}`, import.meta.url), 'utf8');
+  const text = readFileSync(new URL(`../../${repliesPath}`, import.meta.url), 'utf8');
   const visible = text.replaceAll('\r', '').replace(/^<!-- .* -->\n/gm, '');
   const sections = visible.split(/^## /m).slice(1);
   return new Map(

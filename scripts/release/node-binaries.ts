@@ -19,7 +19,7 @@ export interface NodePackage {
 }
 
 const pins: Readonly<Record<string, string | undefined>> = JSON.parse(
-  readFileSync(new URL('../../../scripts/release/node-pins.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('node-pins.json', import.meta.url), 'utf8'),
 );
 
 export class NodeBinaries {

@@ -60,7 +60,7 @@ function isDescribed({ since = '' }: { readonly since?: string }): boolean {
 
 /** Returns the path of the file that has the command's row or docs, for a failure's message. */
 function fileOf({ name }: Command, file: 'rows.ts' | 'docs.ts'): string {
-  const directory = new URL('../../../src/database/commands/', import.meta.url);
+  const directory = new URL('../database/commands/', import.meta.url);
   const family = readdirSync(directory).find((entry) => {
     const path = new URL(`${entry}/rows.ts`, directory);
     return existsSync(path) && readFileSync(path, 'utf8').includes(`\n  ${name.split('|')[0]}: `);
@@ -78,7 +78,7 @@ function docOf(command: Command): CommandDoc | undefined {
 type Facts = Readonly<Record<string, unknown>>;
 
 function golden(name: string): Readonly<Record<string, Facts>> {
-  const path = new URL(`../../../test/golden/${name}`, import.meta.url);
+  const path = new URL(`../../test/golden/${name}`, import.meta.url);
   return JSON.parse(readFileSync(path, 'utf8')) as Readonly<Record<string, Facts>>;
 }
 

@@ -59,7 +59,7 @@ test('obsolete directives are logged too, and cannot be set at run time', () => 
 });
 
 test('every command of Redis 7.2 can be disabled', () => {
-  const golden = new URL('../../../test/golden/command-info-7.2.json', import.meta.url);
+  const golden = new URL('../../test/golden/command-info-7.2.json', import.meta.url);
   const commands = Object.keys(JSON.parse(readFileSync(golden, 'utf8')));
   const names = commands.filter((name) => !name.includes('|') && name !== 'ping');
   assert(names.length > 200);

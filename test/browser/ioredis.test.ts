@@ -4,7 +4,6 @@ import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 import { blocksFor } from '../compat/manual/blocks.ts';
@@ -12,7 +11,7 @@ import { launchOptions, openPage, skip } from '../console/browser.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { type Files, listen, withLibrary } from './site.ts';
 
-const root = fileURLToPath(new URL('../../..', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 const libraries = join(root, 'test/console/node_modules');
 const [viteConfig, sample, vitestConfig] = blocksFor(
   'test/browser/ioredis.test.ts',

@@ -13,7 +13,6 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 import { blocksFor } from '../compat/manual/blocks.ts';
@@ -21,7 +20,7 @@ import { openPage, type Page, skip } from '../console/browser.ts';
 import { type Files, listen, scriptPage, withLibrary } from './site.ts';
 import { smoke, smokeResults } from './smoke.ts';
 
-const root = fileURLToPath(new URL('../../..', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 const [moduleSample, scriptSample, rdbSample, commandSample] = blocksFor(
   'test/browser/library.test.ts',
   'embedding/browser.md',

@@ -4,14 +4,13 @@ import assert from 'node:assert/strict';
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import type { ScenarioName } from '../../src/apps/playground/model/catalog.ts';
 import { examples } from '../../src/apps/playground/model/samples.ts';
 import { type Page, skip } from '../console/browser.ts';
 import { Client, scratchDirectory, startServer } from '../system/program.ts';
 import { click, desktop, openPlayground, phone } from './playground-page.ts';
 
-const redisFile = fileURLToPath(new URL('../../../test/golden/rdb/redis-7.2.rdb', import.meta.url));
+const redisFile = join(import.meta.dirname, '../golden/rdb/redis-7.2.rdb');
 
 /** Returns the reply to the command that `send` causes. */
 async function replyAfter(page: Page, send: () => Promise<void>): Promise<string> {

@@ -1,10 +1,10 @@
 /** Makes `docs/images/playground.png`: the election that follows a partition in Raft mode. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { click, desktop, openPlayground } from './playground-page.ts';
 
-const path = fileURLToPath(new URL('../../../docs/images/playground.png', import.meta.url));
+const path = join(import.meta.dirname, '../../docs/images/playground.png');
 
 // The helpers clean up at the end of a test.
 test('take the picture of the playground', async (t) => {

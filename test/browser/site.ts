@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { TestContext } from 'node:test';
 
-export const packageDirectory = new URL('../../package/', import.meta.url);
+export const packageDirectory = new URL('../../dist/package/', import.meta.url);
 
 export type Files = Readonly<Record<string, string>>;
 

@@ -5,7 +5,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { manualSamples } from '../package/manual-samples.ts';
 
@@ -23,7 +22,7 @@ async function pytest(directory: string): Promise<string> {
 }
 
 test('the pytest example passes', { skip }, async () => {
-  const example = fileURLToPath(new URL('../../../examples/pytest', import.meta.url));
+  const example = join(import.meta.dirname, '../../examples/pytest');
   assert.match(await pytest(example), /\b5 passed/);
 });
 

@@ -16,7 +16,7 @@ import { balanced, shardsOf, startShard } from '../system/raft/shards.ts';
 import { until } from '../until.ts';
 
 const python = '/usr/bin/python3';
-const script = new URL('../../../test/clients/raft-cluster/writer.py', import.meta.url);
+const script = new URL('raft-cluster/writer.py', import.meta.url);
 const hasRedisPy = spawnSync(python, ['-c', 'import redis.cluster']).status === 0;
 const skip = !hasRedisPy && 'needs python3-redis';
 const keys = 100;

@@ -4,14 +4,13 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
 import { sectionsOf } from '../../scripts/tidy/links.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { blocksFor, docs } from './manual/blocks.ts';
 
 const promtool = process.env.STARLING_PROMTOOL ?? '';
-const rulesPath = fileURLToPath(new URL('../../../docs/monitoring/alerts.yaml', import.meta.url));
+const rulesPath = join(import.meta.dirname, '../../docs/monitoring/alerts.yaml');
 
 /** A constant, or promtool's notation for a series with one sample per minute. */
 type Series = Readonly<Record<string, number | string>>;

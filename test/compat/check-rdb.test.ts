@@ -88,7 +88,7 @@ async function madeFile(t: TestContext, seed: number): Promise<{ path: string; b
  * the file is fixed.
  */
 function storedFile(t: TestContext, name: string): { path: string; bytes: Buffer } {
-  const stored = new URL(`../../../test/golden/rdb/redis-7.0-${name}.rdb.gz`, import.meta.url);
+  const stored = new URL(`../golden/rdb/redis-7.0-${name}.rdb.gz`, import.meta.url);
   return { path: join(scratchDirectory(t), 'dump.rdb'), bytes: gunzipSync(readFileSync(stored)) };
 }
 

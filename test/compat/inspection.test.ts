@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { defaultTlsOptions } from '../../src/tools/client/tls-options.ts';
 import { diagnose } from '../../src/tools/doctor/rules/diagnosis.ts';
 import { survey } from '../../src/tools/doctor/rules/survey.ts';
@@ -139,7 +139,7 @@ for (const [name, kind, skip] of peers) {
 
 test('the doctor reports a certificate shortly before it expires', async (t) => {
   const [caFile, certificate, key] = ['authority.crt', 'server.crt', 'server.key'].map((name) =>
-    fileURLToPath(new URL(`../../../test/certificates/${name}`, import.meta.url)),
+    join(import.meta.dirname, `../certificates/${name}`),
   );
   const port = await freePort();
   await nodeOf(t, starling, [

@@ -12,7 +12,7 @@ import type { Wire } from './differential/wire.ts';
 
 const peers = { 'Valkey 9': process.env.STARLING_VALKEY, 'Redis 8': process.env.STARLING_REDIS };
 const page = readFileSync(
-  new URL('../../../docs/reference/compatibility.md', import.meta.url),
+  new URL('../../docs/reference/compatibility.md', import.meta.url),
   'utf8',
 );
 

@@ -4,7 +4,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { rootCertificates } from 'node:tls';
-import { fileURLToPath } from 'node:url';
 import { startServer as startKitServer } from 'starling';
 import { open } from 'starling/embedded';
 import { programNames } from '../../src/apps/programs/joint-program.ts';
@@ -14,7 +13,7 @@ import { Client, Program, scratchDirectory, startServer } from '../system/progra
 import { skipWithoutValkey, valkey } from './valkey.ts';
 
 const [cacert, certificate, key] = ['authority.crt', 'server.crt', 'server.key'].map((name) =>
-  fileURLToPath(new URL(`../../../test/certificates/${name}`, import.meta.url)),
+  join(import.meta.dirname, `../certificates/${name}`),
 );
 const redis = { peer: 'redis-server' };
 const oneRequest = ['-n', '1', '-c', '1', '-q'];

@@ -11,7 +11,7 @@ import assert from 'node:assert/strict';
 import { copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { Peer, starling } from './peer.ts';
@@ -49,12 +49,11 @@ interface Player {
 }
 
 const chosenDirectory = process.env.STARLING_RECORDINGS;
-const directory =
-  chosenDirectory ?? fileURLToPath(new URL('../../../../shared/redis8', import.meta.url));
+const directory = chosenDirectory ?? join(import.meta.dirname, '../../../shared/redis8');
 const playerPath = join(directory, 'transcript.mjs');
 const skip = chosenDirectory === undefined && !existsSync(playerPath) && 'no recordings';
 
-const listUrl = new URL('../../../test/compat/transcript-differences.tsv', import.meta.url);
+const listUrl = new URL('transcript-differences.tsv', import.meta.url);
 const knownDifferences = readFileSync(listUrl, 'utf8')
   .split('\n')
   .filter((line) => line !== '' && !line.startsWith('#'))

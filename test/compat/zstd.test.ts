@@ -31,7 +31,7 @@ test('files load at every kind of compression level', { skip }, () => {
     Array.from({ length: count }, each).join('');
   // Each kind of data leads to other encodings of the literals and the tables.
   const values = [
-    readFileSync(new URL('../../../docs/reference/directives.md', import.meta.url), 'latin1'),
+    readFileSync(new URL('../../docs/reference/directives.md', import.meta.url), 'latin1'),
     draw(30_000, () => `user:${prng.below(1000)};`),
     draw(150_000, () => String.fromCharCode(prng.below(256))),
     draw(150_000, () => String.fromCharCode(prng.below(prng.below(256) + 1))),

@@ -13,7 +13,7 @@ import { openConsole, openPage, type Page, skip, startConsole } from './browser.
 import { confirm, fill, openElement, press } from './dialogs.ts';
 import { cli } from './redis-cli.ts';
 
-const packaged = new URL('../../package/index.js', import.meta.url).href;
+const packaged = new URL('../../dist/package/index.js', import.meta.url).href;
 
 async function enter(page: Page, lines: string): Promise<void> {
   const input = page.getByRole('textbox', { name: 'Command' });

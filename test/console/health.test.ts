@@ -9,7 +9,7 @@ import { Client, scratchDirectory, startServer } from '../system/program.ts';
 import { openConsole, type Page, skip, startConsole } from './browser.ts';
 import { cli } from './redis-cli.ts';
 
-const packaged = new URL('../../package/index.js', import.meta.url).href;
+const packaged = new URL('../../dist/package/index.js', import.meta.url).href;
 const noSlowLog = ['--slowlog-log-slower-than', '-1'];
 
 /** A reload saves the wait for the next poll. */

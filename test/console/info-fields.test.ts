@@ -3,12 +3,11 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { ownFields } from '../../scripts/reference/info-fields.ts';
 import { freePort } from '../system/ports.ts';
 import { Client, Program, scratchDirectory, startServer } from '../system/program.ts';
 
-const source = fileURLToPath(new URL('../../../src/', import.meta.url));
+const source = join(import.meta.dirname, '../../src/');
 const consoleDirectories = ['apps/console/model', 'apps/console/view'];
 const sharedRules = /(?:health|backup)-findings/;
 /** A Sentinel reports these only after a failure. */

@@ -13,7 +13,7 @@ import { openConsole, type Page, skip } from './browser.ts';
 import { confirm, fill, openElement, press } from './dialogs.ts';
 import { cli } from './redis-cli.ts';
 
-const packaged = new URL('../../package/index.js', import.meta.url).href;
+const packaged = new URL('../../dist/package/index.js', import.meta.url).href;
 const seed = Number(process.env.SEED ?? 1);
 const rounds = Number(process.env.ROUNDS ?? 60);
 const oddities = ['', ' ', '\n', 'a\r\nb', '\0\xff', '[1]*?', '"\'\\', '\xc3\xa9', '<b>&amp;'];

@@ -11,7 +11,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { Cluster } from 'ioredis';
 import { chromium } from 'playwright-core';
 import { shippedProgram } from '../../scripts/bundle.ts';
@@ -20,7 +19,7 @@ const [seconds = 600, firstPort = 7001] = process.argv.slice(2).map(Number);
 const host = '127.0.0.1';
 const ports = [0, 1, 2, 3, 4, 5].map((i) => firstPort + i);
 const httpPort = firstPort + 20;
-const image = fileURLToPath(new URL('../../../docs/images/console.png', import.meta.url));
+const image = join(import.meta.dirname, '../../docs/images/console.png');
 
 function findChromium(): string {
   const path = ['chromium', 'chromium-browser', 'google-chrome']

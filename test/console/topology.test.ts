@@ -7,7 +7,7 @@ import { Client, startServer } from '../system/program.ts';
 import { openConsole, skip } from './browser.ts';
 
 /** Only the bundled package includes the console. */
-const packaged = new URL('../../package/index.js', import.meta.url).href;
+const packaged = new URL('../../dist/package/index.js', import.meta.url).href;
 
 test('failovers and slot migrations show a plan before they run', {
   skip,

@@ -7,7 +7,6 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { installBun } from '../runtimes/installed.ts';
 import { install, libraries, run, samples, workspace } from './projects.ts';
@@ -239,7 +238,7 @@ function checkDeclarations(packages: Record<string, string>, importOfReal: strin
     // @ts-expect-error: the key is missing
     own.get();`;
   for (const name of ['a.mts', 'b.cts']) writeFileSync(join(directory, name), text);
-  const modules = fileURLToPath(new URL('../../../node_modules', import.meta.url));
+  const modules = join(import.meta.dirname, '../../node_modules');
   const how = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', 'node'];
   const roots = ['--typeRoots', join(modules, '@types')];
   const tsc = join(modules, 'typescript', 'bin', 'tsc');

@@ -6,10 +6,9 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
+import { cacheDirectory, root } from '../../scripts/project.ts';
 
-const dist = fileURLToPath(new URL('../..', import.meta.url));
 const timeoutMs = 300_000;
 
 const onBoth = ['src/platforms/node/disk', 'test/system/portability'];
@@ -45,9 +44,9 @@ const probes = {
 
 for (const system of ['macos', 'windows'] as const) {
   // Every kind of worker thread honors `--require`, which needs CommonJS.
-  const directory = join(dist, 'emulation');
+  const directory = join(cacheDirectory, 'emulation');
   const outfile = join(directory, `${system}.cjs`);
-  const entryPoints = [join(dist, 'test', 'emulation', `${system}.js`)];
+  const entryPoints = [join(import.meta.dirname, `${system}.ts`)];
   buildSync({ entryPoints, outfile, bundle: true, platform: 'node' });
   const NODE_OPTIONS = `--require ${JSON.stringify(outfile)}`;
   const env = { ...process.env, NODE_OPTIONS, NODE_TEST_CONTEXT: undefined };
@@ -69,7 +68,7 @@ for (const system of ['macos', 'windows'] as const) {
   for (const name of [...onBoth, ...files[system]]) {
     test(`${system}: ${name}`, async (t) => {
       const options = ['--no-concurrent-recompilation', '--test-reporter=tap'];
-      const { hasFailed, output } = await run([...options, join(dist, `${name}.test.js`)]);
+      const { hasFailed, output } = await run([...options, join(root, `${name}.test.ts`)]);
       assert(!hasFailed, output);
       assert.match(output, /^# pass [1-9]/m);
       for (const [, left] of output.matchAll(/^ *ok \d+ - (.*) # SKIP/gm)) {

@@ -1,7 +1,7 @@
 /**
  * Fuzzes one target for a long time, and also checks the process for memory leaks:
  *
- *   node dist/test/fuzz/main.js NAME [COUNT [FIRST]]
+ *   node test/fuzz/main.ts NAME [COUNT [FIRST]]
  *
  * NAME is a target in `targets.ts`, COUNT defaults to 1,000,000, and FIRST is the number of the
  * first input. A failing input is written to `test/fuzz/inputs`, and the run continues.

@@ -5,12 +5,11 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Prng } from '../../src/common/base/prng.ts';
 import { mutated } from './mutation.ts';
 import type { Target } from './target.ts';
 
-export const inputs = fileURLToPath(new URL('../../../test/fuzz/inputs', import.meta.url));
+export const inputs = join(import.meta.dirname, 'inputs');
 
 /** The number of consecutive inputs that are derived from the same pair of valid inputs. */
 const family = 20;

@@ -12,10 +12,9 @@ import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSync 
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 
-const sources = fileURLToPath(new URL('../../../test/guest', import.meta.url));
+const sources = import.meta.dirname;
 const scriptMsMax = 15 * 60_000;
 const bootId = 0;
 

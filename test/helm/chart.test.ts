@@ -1,8 +1,8 @@
 /** Runs `operate.ts` in its own namespaces. STARLING_KUBERNETES is the directory of its tools. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { scratchDirectory } from '../system/program.ts';
 
 const tools = process.env.STARLING_KUBERNETES ?? '';
@@ -11,7 +11,7 @@ const skip = tools === '' && 'without STARLING_KUBERNETES';
 test('a group from the chart survives drains, a lost volume, scaling and upgrades', {
   skip,
 }, (t) => {
-  const script = fileURLToPath(new URL('operate.js', import.meta.url));
+  const script = join(import.meta.dirname, 'operate.ts');
   const alone = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
   const words = [...alone, process.execPath, script, scratchDirectory(t), tools];
   const { status, stderr, stdout } = spawnSync('unshare', words, { encoding: 'utf8' });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { untilDespiteErrors } from '../until.ts';
 import type { Pods } from './pods.ts';
 
@@ -13,7 +13,7 @@ const controllers = [
 ];
 
 export function pathOf(path: string): string {
-  return fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+  return join(import.meta.dirname, `../../${path}`);
 }
 
 /** Sends a request through `kubectl proxy`. Returns undefined if the object is gone or exists. */

@@ -6,7 +6,6 @@
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 export interface Probe {
@@ -36,7 +35,7 @@ export class Pods {
     };
     this.#directory = directory;
     for (const [name, file] of Object.entries({ server: 'server.js', cli: 'cli.cjs' })) {
-      const script = fileURLToPath(new URL(`../../package/bin/starling-${file}`, import.meta.url));
+      const script = join(import.meta.dirname, `../../dist/package/bin/starling-${file}`);
       const text = `#!/bin/sh\nexec "${process.execPath}" "${script}" "$@"\n`;
       writeFileSync(join(directory, `redis-${name}`), text, { mode: 0o755 });
     }

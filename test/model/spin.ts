@@ -4,7 +4,6 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { scratchDirectory } from '../system/program.ts';
 
 export const skip = spawnSync('spin', ['-V']).status !== 0 && 'without spin';
@@ -15,7 +14,7 @@ export class Verifier {
   readonly #directory: string;
 
   constructor(t: TestContext, name: string) {
-    const model = fileURLToPath(new URL(`../../../test/model/${name}`, import.meta.url));
+    const model = join(import.meta.dirname, `./${name}`);
     const section = /The safety rules.*?RULE\(/s.exec(readFileSync(model, 'utf8'))?.[0] ?? '';
     const rules = [...section.matchAll(/#define (\w+) (\d+)/g)];
     const flags = ['-O1', '-w', '-DSAFETY', '-DNOREDUCE', '-DNOBOUNDCHECK', '-DMEMLIM=1024'];

@@ -13,7 +13,7 @@ export interface Sample {
 }
 
 export function manualSamples(): Sample[] {
-  const directory = new URL('../../../docs/testing/', import.meta.url);
+  const directory = new URL('../../docs/testing/', import.meta.url);
   return readdirSync(directory).flatMap((page) => {
     const blocks = readFileSync(new URL(page, directory), 'utf8').matchAll(
       /^```(\w*)\n(.*?)^```$/gms,

@@ -4,12 +4,11 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { extent } from '../../src/common/base/extent.conformance.ts';
 import { installNode } from '../runtimes/installed.ts';
 
-export const root = fileURLToPath(new URL('../../..', import.meta.url));
+export const root = join(import.meta.dirname, '../..');
 export const scratch = mkdtempSync(join(tmpdir(), 'starling-package-'));
 after(() => rmSync(scratch, { recursive: true, force: true }));
 

@@ -14,15 +14,14 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { untilDespiteErrors } from '../until.ts';
 import { type ComposeFile, readComposeFile, type Service } from './compose-file.ts';
 
 const [root, directory, name] = process.argv.slice(2);
-const examples = fileURLToPath(new URL('../../../examples/compose', import.meta.url));
-const dockerfile = readFileSync(new URL('../../../Dockerfile', import.meta.url), 'utf8');
+const examples = join(import.meta.dirname, '../../examples/compose');
+const dockerfile = readFileSync(new URL('../../Dockerfile', import.meta.url), 'utf8');
 const environment = {
   ...Object.fromEntries([...dockerfile.matchAll(/^ENV (\w+)=(.*)$/gm)].map((m) => [m[1], m[2]])),
   PATH: '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin',

@@ -20,7 +20,6 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { makeExecutable } from '../../scripts/executables.ts';
@@ -32,7 +31,7 @@ import { scratchDirectory, startServer } from '../system/program.ts';
 import { until } from '../until.ts';
 import { shortRun } from './short-run.ts';
 
-const root = fileURLToPath(new URL('../../..', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 const basePackages = [
   ...['busybox-static', 'libatomic1', 'libc6', 'libcap-ng0', 'libgcc-s1', 'libstdc++6'],
   'util-linux',
@@ -202,7 +201,7 @@ async function startsInEveryWay(t: TestContext, container: Container): Promise<v
 
 /** `compose.ts` runs the file and checks the result. */
 async function composes(t: TestContext, root: string, file: string): Promise<void> {
-  const script = fileURLToPath(new URL('compose.js', import.meta.url));
+  const script = join(import.meta.dirname, 'compose.ts');
   const alone = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
   const words = [...alone, process.execPath, script, root, scratchDirectory(t), file];
   await promisify(execFile)('unshare', words, { maxBuffer: Number.POSITIVE_INFINITY }).catch(

@@ -9,7 +9,6 @@ import { spawn } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 
@@ -26,7 +25,7 @@ async function own(): Promise<void> {
 }
 
 async function takeOver(): Promise<void> {
-  const args = [fileURLToPath(import.meta.url), root, 'owner'];
+  const args = [import.meta.filename, root, 'owner'];
   const owner = spawn(process.execPath, args, { stdio: 'ignore' });
   process.once('exit', () => owner.kill('SIGKILL'));
   while (!existsSync(marker)) {

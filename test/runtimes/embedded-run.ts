@@ -4,10 +4,9 @@ import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { scratchDirectory } from '../system/program.ts';
 
-const program = fileURLToPath(new URL('./embedded-application.js', import.meta.url));
+const program = join(import.meta.dirname, './embedded-application.ts');
 
 export interface ScriptRuntime {
   readonly name: string;

@@ -1,7 +1,7 @@
 /**
  * Does what the `kubectl` commands of the manual would do, without Kubernetes:
  *
- *   kubernetes.js DIRECTORY        DIRECTORY holds the volumes
+ *   kubernetes.ts DIRECTORY        DIRECTORY holds the volumes
  *
  * (1) `unshare` starts this script in new network, mount and PID namespaces, so nothing outlives
  *     it.
@@ -25,7 +25,7 @@ const [, manifest, jobName, podName, podCommand] =
   /^kubectl apply -f (\S+)\nkubectl wait .* job\/(\S+) .*\nkubectl exec (\S+) -- (.*)\n$/.exec(
     session,
   ) ?? assert.fail(`unexpected commands:\n${session}`);
-const file = new URL(`../../../${manifest}`, import.meta.url);
+const file = new URL(`../../${manifest}`, import.meta.url);
 const objects = parseAllDocuments(readFileSync(file, 'utf8')).map((one) => one.toJS());
 const set = objects.find(({ kind }) => kind === 'StatefulSet');
 const job = objects.find(({ kind, metadata }) => kind === 'Job' && metadata.name === jobName);

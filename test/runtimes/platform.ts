@@ -91,7 +91,7 @@ const testWords: Readonly<Record<string, readonly string[]>> = {
 export async function platformTests(t: TestContext, { name, words }: Installed): Promise<void> {
   await t.test(`${name}: the platform's tests`, limit, async () => {
     const files = platformTestFiles()
-      .filter((file) => !between.includes(name) || !plain.includes(basename(file, '.test.js')))
+      .filter((file) => !between.includes(name) || !plain.includes(basename(file, '.test.ts')))
       .map((file) => join(platformDirectory, file));
     const [program] = words;
     const args = [...(testWords[name] ?? ['--test', '--test-reporter=tap']), ...files];

@@ -11,7 +11,7 @@ const canBeApart =
 const skip = !canBeApart && 'needs unshare, ip and the right to make network namespaces';
 
 test('each network is redirected to addresses that it can reach', { skip }, async () => {
-  const program = join(import.meta.dirname, 'two-networks.js');
+  const program = join(import.meta.dirname, 'two-networks.ts');
   const args = [...apart, process.execPath, program];
   const { stdout } = await promisify(execFile)('unshare', args, { timeout: 60_000 });
   assert.deepEqual(JSON.parse(stdout), {

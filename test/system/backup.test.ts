@@ -12,7 +12,6 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { until } from '../until.ts';
@@ -137,7 +136,7 @@ test('an encrypted backup is restored with its secret key, and with no other', a
  * Never regenerate this fixture. The backup's first part is unencrypted, its second part is
  * encrypted with one key, and its last part with another key.
  */
-const golden = fileURLToPath(new URL('../../../test/golden/backup/', import.meta.url));
+const golden = join(import.meta.dirname, '../golden/backup/');
 
 test('a version 1 backup is restored, whichever key it was encrypted for', async (t) => {
   const ring = join(golden, 'key-ring.txt');

@@ -62,7 +62,7 @@ test('the package has a cache that V8 accepts', async () => {
 
 test('stack traces point to the sources if Node reads source maps', async () => {
   const [, , file] = await linesOf(shipped, ['--enable-source-maps']);
-  assert.equal(file, fileURLToPath(new URL('../../../src/api/testkit/index.ts', import.meta.url)));
+  assert.equal(file, join(import.meta.dirname, '../../src/api/testkit/index.ts'));
 });
 
 test('a cache that V8 rejects is ignored', async (t) => {
@@ -76,10 +76,7 @@ test('a cache that V8 rejects is ignored', async (t) => {
 test('the engine is not wrapped for lazy loading, which would hide its constants from V8', () => {
   const script = readdirSync(shipped).find((name) => /^main-\w+\.cjs$/.test(name));
   const text = readFileSync(join(shipped, String(script)), 'latin1').replaceAll('\\\n', '');
-  assert.doesNotMatch(
-    text,
-    /__esm\(\{\s*"dist\/src\/\w+\/(?:base|memory|resp|structures|engine)\//,
-  );
+  assert.doesNotMatch(text, /__esm\(\{\s*"src\/\w+\/(?:base|memory|resp|structures|engine)\//);
 });
 
 test('without its own cache, the package makes one for its second start', async (t) => {

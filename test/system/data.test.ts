@@ -5,7 +5,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { Cluster, Redis } from 'ioredis';
 import type { RunningServer, StartServerOptions } from 'starling';
 import { expiring, json, sortedSet, startServer, timeSeries } from 'starling';
@@ -274,7 +273,7 @@ testBoth('a server in the same environment is copied by its address', async (t, 
 testBoth('a local file is loaded', async (t, world) => {
   const server = await started(t, {}, world);
   const client = clientOf(t, server);
-  const file = fileURLToPath(new URL('../../../test/golden/rdb/redis-7.2.rdb', import.meta.url));
+  const file = join(import.meta.dirname, '../golden/rdb/redis-7.2.rdb');
   await server.load(file);
   assert.ok((await client.dbsize()) > 0);
 });

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
-const urlOf = (path: string): string => new URL(`../../src/${path}.js`, import.meta.url).href;
+const urlOf = (path: string): string => new URL(`../../src/${path}.ts`, import.meta.url).href;
 
 test("a slow reader's backlog stays out of the buffers that V8 counts", async () => {
   const code = `

@@ -8,14 +8,13 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
-import { fileURLToPath } from 'node:url';
 import { freePort } from './ports.ts';
 import { Client, Program, scratchDirectory } from './program.ts';
 
 const times = 20;
 /** More than the kernel's socket buffers hold. */
 const longBytes = 12 << 20;
-const certificates = fileURLToPath(new URL('../../../test/certificates/', import.meta.url));
+const certificates = join(import.meta.dirname, '../certificates/');
 const host = '127.0.0.1';
 
 /** Opens a connection, sends the requests and half-closes. */

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 import { scratchDirectory } from './program.ts';
@@ -101,7 +100,7 @@ for (const [format, entry] of [
   ['esm', 'module.js'],
 ] as const) {
   test(`an application bundled into one file serves the console, as ${format}`, async (t) => {
-    const path = fileURLToPath(new URL(`../../package/${entry}`, import.meta.url));
+    const path = join(import.meta.dirname, `../../dist/package/${entry}`);
     const outfile = join(scratchDirectory(t), `application.${format === 'cjs' ? 'cjs' : 'mjs'}`);
     const contents = `
       import { startServer } from ${JSON.stringify(path)};

@@ -1,11 +1,10 @@
 /** The modules of the manual, compiled for any runtime. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { blocksFor } from '../compat/manual/blocks.ts';
 
-const api = fileURLToPath(new URL('../../src/common/module-api/index.js', import.meta.url));
+const api = join(import.meta.dirname, '../../src/common/module-api/index.ts');
 const blocks = blocksFor('test/package/modules.test.ts', 'embedding/modules.md');
 
 export const sampleNames = ['stock', 'bucket'] as const;

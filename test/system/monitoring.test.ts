@@ -130,7 +130,7 @@ test('idle keep-alive connections do not lock out a probe', async (t) => {
   assert.deepEqual(await get(port, '/healthz'), [200, 'ok\n']);
 });
 
-const directory = new URL('../../../docs/monitoring/', import.meta.url);
+const directory = new URL('../../docs/monitoring/', import.meta.url);
 /** Matches metric names. `up` is left out, because Prometheus itself produces it. */
 const metricPattern = /\b(?:redis|starling)_[a-z_]+\b/g;
 

@@ -6,7 +6,6 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { startRaft, startServer } from '../../src/api/testkit/index.ts';
@@ -95,7 +94,7 @@ test('open locks its directory, and finds its data again', async (t) => {
 });
 
 test('a backup is restored to a point in time', async (t) => {
-  const golden = fileURLToPath(new URL('../../../test/golden/backup', import.meta.url));
+  const golden = join(import.meta.dirname, '../golden/backup');
   const seconds = readFileSync(join(golden, 'seconds.txt'), 'latin1').split('\n');
   const [time, , digest] = seconds[1].split(' ');
   const directives = {

@@ -8,7 +8,7 @@ import { Client, Program, scratchDirectory } from './program.ts';
 
 test('a Raft directory of format 1 opens with the content of its snapshot and its log', async (t) => {
   const [directory, port] = [scratchDirectory(t), await freePort()];
-  const golden = new URL('../../../test/golden/raft-1', import.meta.url);
+  const golden = new URL('../golden/raft-1', import.meta.url);
   cpSync(golden, join(directory, 'raft'), { recursive: true });
   const args = ['--port', `${port}`, '--raft-members', `127.0.0.1:${port}`];
   await new Program(t, args, { directory }).line('is the Raft leader');

@@ -1,10 +1,10 @@
 /** Tests the simulator's command line (`npm run sim`). */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 
-const program = fileURLToPath(new URL('../../src/platforms/sim/main.js', import.meta.url));
+const program = join(import.meta.dirname, '../../src/platforms/sim/main.ts');
 
 test('--help and unknown options run no simulation', () => {
   const helped = spawnSync(process.execPath, [program, '--help'], { encoding: 'utf8' });

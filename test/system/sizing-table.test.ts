@@ -7,7 +7,7 @@ import { fittingMebibytes } from '../../src/storage/memory/sizing-rule.ts';
 const MB = 2 ** 20;
 
 function page(name: string): string {
-  return readFileSync(new URL(`../../../docs/operations/${name}.md`, import.meta.url), 'utf8');
+  return readFileSync(new URL(`../../docs/operations/${name}.md`, import.meta.url), 'utf8');
 }
 
 function fitting(megabytes: number, hasStream: boolean, copiesChunks = false): string {

@@ -345,7 +345,7 @@ async function ranToItsEnd(t: TestContext, program: string, setup = ''): Promise
   const text = `import { startServer } from 'starling';\n${program}`;
   const before = `data:text/javascript,${encodeURIComponent(setup)}`;
   const child = spawn(process.execPath, ['--import', before, '--input-type=module', '-e', text], {
-    cwd: new URL('../../..', import.meta.url),
+    cwd: new URL('../..', import.meta.url),
     stdio: ['ignore', 'pipe', 'inherit'],
     timeout: 30_000,
   });

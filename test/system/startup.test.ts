@@ -9,7 +9,6 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { sourceCommit } from '../../scripts/source-commit.ts';
 import { freePort } from './ports.ts';
 import { Client, Program, scratchDirectory, startServer } from './program.ts';
@@ -18,7 +17,7 @@ test('the program prints its version and usage without starting', async (t) => {
   const version = new Program(t, ['--version']);
   assert.deepEqual(await version.end(), { code: 0, signal: null });
   assert.match(version.output, /^Redis server v=8\.8\.0 .*\n$/);
-  const commit = sourceCommit(fileURLToPath(new URL('../../..', import.meta.url)));
+  const commit = sourceCommit(join(import.meta.dirname, '../..'));
   assert.ok(version.output.includes(` sha=${commit.slice(0, 8)}`), version.output);
   const help = new Program(t, ['-h']);
   assert.equal((await help.end()).code, 1);

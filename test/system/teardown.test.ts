@@ -8,9 +8,9 @@ const skip = process.platform === 'win32' && 'Peer needs Unix sockets';
 test('an unexpected crash fails its test, and later hooks still run', { skip }, () => {
   const script = `
     import { test } from 'node:test';
-    import { Client, scratchDirectory, startServer } from ${urlOf('program.js')};
-    import { Peer, starling } from ${urlOf('../compat/peer.js')};
-    import { until } from ${urlOf('../until.js')};
+    import { Client, scratchDirectory, startServer } from ${urlOf('program.ts')};
+    import { Peer, starling } from ${urlOf('../compat/peer.ts')};
+    import { until } from ${urlOf('../until.ts')};
     const gone = (pid) => until(() => { try { process.kill(pid, 0); } catch { return true; } });
     async function crash(t) {
       const { port, program } = await startServer(t, ['--enable-debug-command', 'yes']);

@@ -10,14 +10,13 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
 import { hostSource } from '../../src/server/services/windows-service/service-host.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
 
-const server = fileURLToPath(new URL('hosted-server.js', import.meta.url));
-const manager = fileURLToPath(new URL('../../../test/windows/service-manager.cs', import.meta.url));
+const server = join(import.meta.dirname, 'hosted-server.ts');
+const manager = join(import.meta.dirname, 'service-manager.cs');
 const password = 'a "b\\';
 
 /** An installed service. */

@@ -35,7 +35,7 @@ const [name, where] = process.argv.slice(2);
 async function openInline() {
   const entry: string = 'starling/embedded';
   // This directory is a package of its own, in which that name means nothing.
-  const own = createRequire(new URL('../../../../package.json', import.meta.url))(entry);
+  const own = createRequire(new URL('../../../package.json', import.meta.url))(entry);
   return (own as typeof import('../../../src/api/embedded/index.ts')).open(where, { inline: true });
 }
 

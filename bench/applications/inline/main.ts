@@ -3,7 +3,7 @@
  * the elapsed time of an operation, for the application and its database together. Both databases
  * write an AOF with `appendfsync everysec`.
  *
- *   node dist/bench/applications/inline/main.js [ROW...] [--only SETUP] [--quick] [--cpu]
+ *   node bench/applications/inline/main.ts [ROW...] [--only SETUP] [--quick] [--cpu]
  *     [--profiles DIRECTORY]
  *
  * A row is a key of `workloads` or `libraries`, or `call`: GET with `db.call`, beside lmdb. The
@@ -22,7 +22,6 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { bundleIfOld } from '../../../scripts/bundle.ts';
 import { installLibraries } from '../../../scripts/libraries.ts';
@@ -73,7 +72,7 @@ class Deployment {
   }
 
   async start({ cores, processes }: Setup, ...args: readonly string[]): Promise<this> {
-    const program = fileURLToPath(new URL('application.js', import.meta.url));
+    const program = join(import.meta.dirname, 'application.ts');
     while (this.#children.length < processes) {
       const child = spawn(process.execPath, [program, ...args], {
         stdio: ['ignore', 'inherit', 'inherit', 'ipc'],

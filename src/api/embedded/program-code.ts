@@ -11,7 +11,7 @@ export interface LoadedProgram {
 }
 
 export async function startThread(options: WorkerOptions): Promise<Worker> {
-  return new Worker(new URL('./thread-main.js', import.meta.url), options);
+  return new Worker(new URL('./thread-main.ts', import.meta.url), options);
 }
 
 /** Loads the code on this thread. */

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 
 /** Executes one input line and returns its output lines. */
 type Play = (words: readonly string[]) => readonly string[];
@@ -14,7 +13,7 @@ type Play = (words: readonly string[]) => readonly string[];
  * expected output; review the diff.
  */
 export function testScenarios(directory: string, begin: () => Play): void {
-  const path = join(fileURLToPath(new URL('../../../..', import.meta.url)), directory);
+  const path = join(join(import.meta.dirname, '../../..'), directory);
   for (const file of readdirSync(path).filter((name) => name.endsWith('.txt'))) {
     const text = readFileSync(join(path, file), 'utf8');
     test(text.split('\n')[0].replace(/^# /, ''), () => {

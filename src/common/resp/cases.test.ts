@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { unreachable } from '../base/assert.ts';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import type { Reply } from './reply.ts';
@@ -21,7 +21,7 @@ interface Case {
   readonly expected: readonly string[];
 }
 
-const directory = fileURLToPath(new URL('../../../../src/common/resp/cases/', import.meta.url));
+const directory = join(import.meta.dirname, 'cases/');
 const block = /^```(request|reply) ?(.*)\n([\s\S]*?)\n```\n```parse\n([\s\S]*?)\n```$/gm;
 const simpleEscapes: Record<string, string> = { r: '\r', n: '\n', t: '\t', s: ' ', '0': '\0' };
 

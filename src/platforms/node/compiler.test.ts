@@ -12,7 +12,7 @@ test('V8 knows every flag, and TurboFan waits only if Maglev runs first', { skip
     const set = v8.setFlagsFromString;
     v8.setFlagsFromString = (flag) => { console.log(flag); set(flag); };
     syncBuiltinESMExports();
-    (await import('${new URL('compiler.js', import.meta.url)}')).tuneCompilers();`;
+    (await import('${new URL('compiler.ts', import.meta.url)}')).tuneCompilers();`;
   const run = (...args: string[]) => spawnSync(process.execPath, args, { encoding: 'utf8' });
   const { status, stderr, stdout } = run('--input-type=module', '-e', program);
   assert.deepEqual([status, stderr], [0, '']);

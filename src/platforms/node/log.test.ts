@@ -39,7 +39,7 @@ test(
 );
 
 test('without a file all lines go to standard output before the process exits', () => {
-  const module = new URL('./log.js', import.meta.url).href;
+  const module = new URL('./log.ts', import.meta.url).href;
   const program = `
     import { nodeLog } from '${module}';
     const log = nodeLog();

@@ -1,10 +1,10 @@
 /** TLS settings for tests, using the certificates in `test/certificates`. */
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import type { TlsIdentity, TlsSettings } from '../../common/platform/network.ts';
 
 /** Returns the path of a file in `test/certificates`. */
 export function certificate(name: string): string {
-  return fileURLToPath(new URL(`../../../../test/certificates/${name}`, import.meta.url));
+  return join(import.meta.dirname, `../../../test/certificates/${name}`);
 }
 
 export function identity(name: string): TlsIdentity {

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 
 test('a callback that throws at the end of a turn does not prevent the others', () => {
   const program = `
-    import { Turn } from '${new URL('./turn.js', import.meta.url).href}';
+    import { Turn } from '${new URL('./turn.ts', import.meta.url).href}';
     process.on('uncaughtException', ({ message }) => console.log(message));
     const turn = new Turn();
     turn.soon(() => console.log('first'));

@@ -91,7 +91,7 @@ test('a directory of a container image is the same after the first write', (t) =
   const canMount = process.platform === 'linux' && mounted('true').status === 0;
   if (!canMount) return t.skip('needs overlayfs');
   const code = `import fs from 'node:fs';
-    import { guestDirectory } from '${new URL('./working-directory.js', import.meta.url)}';
+    import { guestDirectory } from '${new URL('./working-directory.ts', import.meta.url)}';
     const directory = guestDirectory();
     directory.change('merged/data');
     const isAged = ({ birthtimeMs, ctimeMs }) => birthtimeMs !== ctimeMs;

@@ -6,12 +6,11 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { latin1Bytes } from '../../common/base/bytes.ts';
 import { ReplyParser } from '../../common/resp/reply-parser.ts';
 import { replyText } from './format.ts';
 
-const program = fileURLToPath(new URL('../../apps/bin/starling-cli.js', import.meta.url));
+const program = join(import.meta.dirname, '../../apps/bin/starling-cli.ts');
 
 type Answer = (words: readonly string[], socket: Socket) => string | undefined;
 

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { Connection, ConnectionLost } from '../client/connection.ts';
 import { defaultTlsOptions } from '../client/tls-options.ts';
 
-const program = fileURLToPath(new URL('../../apps/bin/starling-cli.js', import.meta.url));
+const program = join(import.meta.dirname, '../../apps/bin/starling-cli.ts');
 const [nearId, silentId] = ['a', 'b'].map((letter) => letter.repeat(40));
 
 async function listen(t: TestContext, answer: (request: string) => string): Promise<number> {

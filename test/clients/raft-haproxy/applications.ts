@@ -3,18 +3,16 @@
  * its library's default settings for connections and retries.
  */
 import { spawn } from 'node:child_process';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { type Host, loopback } from '../../system/raft/network.ts';
 
 export const python = '/usr/bin/python3';
-const program = fileURLToPath(
-  new URL('../../../../test/clients/raft-haproxy/jobs.py', import.meta.url),
-);
+const program = join(import.meta.dirname, 'jobs.py');
 const periodMs = 100;
 
 export class Application {

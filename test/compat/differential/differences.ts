@@ -396,7 +396,7 @@ export function knownAs(words: Words, kind: Kind, replies: Replies): string | un
 
 /** Metadata of the commands that newer versions added. */
 const newerCommands = JSON.parse(
-  readFileSync(new URL('../../../../test/golden/command-info-newer.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../golden/command-info-newer.json', import.meta.url), 'utf8'),
 ) as Readonly<Record<string, { readonly arity: number }>>;
 
 function hasArity(words: Words): boolean {

@@ -1,7 +1,7 @@
 /**
  * Runs the differential test from the command line. See `options.ts` for the options.
  *
- *     node dist/test/compat/differential/main.js --commands 200000 --seed 7 --peer redis-server
+ *     node test/compat/differential/main.ts --commands 200000 --seed 7 --peer redis-server
  */
 import { differential } from './differential.ts';
 import { readOptions } from './options.ts';

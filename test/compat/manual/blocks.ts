@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
-export const docs = new URL('../../../../docs/', import.meta.url);
+export const docs = new URL('../../../docs/', import.meta.url);
 
 export interface Command {
   readonly kind: 'command';

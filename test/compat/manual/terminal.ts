@@ -24,13 +24,12 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { shippedProgram } from '../../../scripts/bundle.ts';
 import { freePort } from '../../system/ports.ts';
 import { type Command, outputPattern } from './blocks.ts';
 
-const root = fileURLToPath(new URL('../../../..', import.meta.url));
+const root = join(import.meta.dirname, '../../..');
 const commandTimeoutMs = 120_000;
 const pollMs = 50;
 

@@ -6,7 +6,6 @@ import { execFile, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { redisLatest } from '../redis-latest.ts';
 import type { Result } from './comparison.ts';
@@ -15,7 +14,7 @@ import { drawPlan } from './variations.ts';
 
 const asRoot = process.getuid?.() === 0 ? [] : ['--map-root-user'];
 const isolated = [...asRoot, '--net', '--pid', '--mount-proc', '--kill-child'];
-const worker = fileURLToPath(new URL('worker.js', import.meta.url));
+const worker = join(import.meta.dirname, 'worker.ts');
 
 /** Returns why the comparison cannot run here, or false if it can. */
 export function whyImpossible(): string | false {

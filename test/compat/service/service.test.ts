@@ -30,7 +30,7 @@ function filterLauncher(t: TestContext): string {
     .map((name) => `#ifdef __NR_${name}\nALLOW(${name})\n#endif\n`);
   const cwd = scratchDirectory(t);
   writeFileSync(join(cwd, 'allowed.h'), rules.join(''));
-  const source = new URL('../../../../test/compat/service/filtered.c', import.meta.url);
+  const source = new URL('filtered.c', import.meta.url);
   execFileSync('gcc', ['-I.', '-o', 'filtered', fileURLToPath(source)], { cwd });
   return join(cwd, 'filtered');
 }

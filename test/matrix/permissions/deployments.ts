@@ -14,7 +14,7 @@ import { type Node, Stage } from '../stage.ts';
 /** Returns the arguments that define a user as a page of the operations guide does. */
 export function guideUser(name: string, page = 'security'): string[] {
   const text = readFileSync(
-    new URL(`../../../../docs/operations/${page}.md`, import.meta.url),
+    new URL(`../../../docs/operations/${page}.md`, import.meta.url),
     'utf8',
   );
   const [line] = new RegExp(`^user ${name} on .*`, 'm').exec(text) ?? assert.fail(name);

@@ -49,7 +49,7 @@ export class Filler {
   constructor(options: ServerOptions, isWanted: (variant: string) => boolean) {
     this.#isWanted = isWanted;
     const { heapMb, nodeOptions = [`--max-old-space-size=${heapMb}`] } = options;
-    const probe = ['--expose-gc', `--import=${new URL('probe.js', import.meta.url)}`];
+    const probe = ['--expose-gc', `--import=${new URL('probe.ts', import.meta.url)}`];
     this.#options = { ...options, nodeOptions: [...nodeOptions, ...probe] };
   }
 

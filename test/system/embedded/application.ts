@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { bundleIfOld, shippedProgram } from '../../../scripts/bundle.ts';
 import type { OpenOptions } from '../../../src/api/embedded/index.ts';
 
 /** Inside the repository, the package can import itself by name. */
-export const root = fileURLToPath(new URL('../../../..', import.meta.url));
+export const root = join(import.meta.dirname, '../../..');
 
 await bundleIfOld();
 const entry: string = 'starling/embedded';

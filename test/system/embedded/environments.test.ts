@@ -9,7 +9,7 @@ import { scratchDirectory } from '../program.ts';
 import { root, runOnce } from './application.ts';
 
 const shipped = join(root, 'dist', 'package');
-const disk = new URL('../../../src/platforms/node/disk.js', import.meta.url);
+const disk = new URL('../../../src/platforms/node/disk.ts', import.meta.url);
 const preamble = `const { open } = require(${JSON.stringify(join(shipped, 'embedded.cjs'))});`;
 
 /** Runs the body of an async function as a script in `cwd`. */

@@ -863,7 +863,7 @@ test("a password that Sentinel's open connections no longer have is reported", a
 
 test("the manual's users may check everything", async () => {
   const manual = readFileSync(
-    new URL('../../../../docs/operations/doctor.md', import.meta.url),
+    new URL('../../../docs/operations/doctor.md', import.meta.url),
     'utf8',
   );
   const [onServers, onSentinels] = manual.match(/^user doctor .*/gm) ?? assert.fail();

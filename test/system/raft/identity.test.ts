@@ -1,7 +1,7 @@
 /** Copied, emptied, moved and lost directories, with real processes. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { defaultTlsOptions } from '../../../src/tools/client/tls-options.ts';
 import { until } from '../../until.ts';
 import { freePort } from '../ports.ts';
@@ -157,7 +157,7 @@ describe('the identity of a directory', { concurrency: 3 }, () => {
   test('TLS is turned on in a cluster whose shards have different ports', async (t) => {
     const shards = await startCluster(t, 2);
     const [caFile, certificate, key] = ['authority.crt', 'server.crt', 'server.key'].map((name) =>
-      fileURLToPath(new URL(`../../../../test/certificates/${name}`, import.meta.url)),
+      join(import.meta.dirname, `../../certificates/${name}`),
     );
     const files = { 'tls-ca-cert-file': caFile, 'tls-cert-file': certificate, 'tls-key-file': key };
     const tls = { ...defaultTlsOptions(), isOn: true, caFile, certificate, key };

@@ -6,7 +6,6 @@ import { execFileSync } from 'node:child_process';
 import { statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { defaultTlsOptions } from '../../../src/tools/client/tls-options.ts';
 import { until } from '../../until.ts';
 import { testApart } from './apart.ts';
@@ -23,7 +22,7 @@ import {
 } from './group.ts';
 import { loopback } from './network.ts';
 
-const certificates = fileURLToPath(new URL('../../../../test/certificates/', import.meta.url));
+const certificates = join(import.meta.dirname, '../../certificates/');
 
 /** A busy machine must not cause elections, or errors while a command waits for one. */
 const longTimeouts = ['--raft-election-timeout', '2000', '--raft-wait-timeout', '60000'];

@@ -10,7 +10,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type Answer, answerOf } from '../../../src/platforms/sim/answer.ts';
 import { Connection } from '../../../src/tools/client/connection.ts';
 import { untilDespiteErrors } from '../../until.ts';
@@ -27,9 +26,7 @@ export interface Recording {
   readonly halfway: Readonly<Record<string, string>>;
 }
 
-export const releasesPath = fileURLToPath(
-  new URL('../../../../test/golden/releases', import.meta.url),
-);
+export const releasesPath = join(import.meta.dirname, '../../golden/releases');
 export const recordedRoot = '/tmp/starling-golden';
 export const configName = 'starling.conf';
 export const sentinelConfigName = 'sentinel.conf';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 
 test('a type that is one directory and one registration line passes the conformance test', () => {
   const { status, stderr, stdout } = spawnSync(
@@ -9,8 +9,8 @@ test('a type that is one directory and one registration line passes the conforma
     [
       '--no-concurrent-recompilation',
       '--test-reporter=tap',
-      `--import=${new URL('./register.js', import.meta.url).href}`,
-      fileURLToPath(new URL('./samples.js', import.meta.url)),
+      `--import=${new URL('./register.ts', import.meta.url).href}`,
+      join(import.meta.dirname, './samples.ts'),
     ],
     // Without NODE_TEST_CONTEXT, the child prints its results as text instead of reporting them to
     // the test runner.

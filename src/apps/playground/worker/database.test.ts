@@ -58,7 +58,7 @@ test('the clock stands at the date of the file, so an old cache keeps its keys',
 });
 
 test("a file of Redis shows that server's version and memory", async (t) => {
-  const url = new URL('../../../../../test/golden/rdb/redis-7.2.rdb', import.meta.url);
+  const url = new URL('../../../../test/golden/rdb/redis-7.2.rdb', import.meta.url);
   const { head, unreadBytes } = (await open(t, readFileSync(url))).loaded;
   assert.match(`${head.writer} ${head.rdbVersion} ${unreadBytes}`, /^Redis 7\.2\.\d+ 11 0$/);
   assert.ok(head.usedBytes > 500_000 && head.savedMs > savedMs);

@@ -11,7 +11,7 @@ import { digestOf, feedAll, saved, testKeyspace, testReader } from './testing.ts
 import { rdbVersions } from './types.ts';
 
 function golden(name: string): Uint8Array {
-  return readFileSync(new URL(`../../../../../test/golden/rdb/${name}`, import.meta.url));
+  return readFileSync(new URL(`../../../../test/golden/rdb/${name}`, import.meta.url));
 }
 
 function loaded(file: Uint8Array): Keyspace {

@@ -200,7 +200,7 @@ async function changingKeepAlive(trial: Trial): Promise<void> {
 
 /** Prints the backend, and exits when its listener has closed. */
 const program = `
-  import { nodePlatform } from '${new URL('../platform.js', import.meta.url).href}';
+  import { nodePlatform } from '${new URL('../platform.ts', import.meta.url).href}';
   const { network } = nodePlatform();
   const at = { host: '${host}', port: 0, backlog: 8 };
   network.useBackend('aio', () => network.listen(at, () => {}, ({ close }) => {
@@ -215,8 +215,8 @@ const program = `
 const loneRequests = `
   import { stat } from 'node:fs';
   import { createRequire } from 'node:module';
-  import { nodePlatform } from '${new URL('../platform.js', import.meta.url).href}';
-  import { threadTimes } from '${new URL('lead-time.js', import.meta.url).href}';
+  import { nodePlatform } from '${new URL('../platform.ts', import.meta.url).href}';
+  import { threadTimes } from '${new URL('lead-time.ts', import.meta.url).href}';
   // The package has its libraries in its bundles. Here they would count as other code.
   const { cache } = createRequire(import.meta.url);
   for (const path of Object.keys(cache)) if (path.includes('node_modules')) delete cache[path];
@@ -273,7 +273,7 @@ function runLoneRequests(t: TestContext, args: readonly string[], options = ''):
 
 if (isExpected) {
   // Sockets lead only in our own programs, and the tests in this process must cover that.
-  process.argv[1] = fileURLToPath(new URL('../../../apps/bin/starling-server.js', import.meta.url));
+  process.argv[1] = fileURLToPath(new URL('../../../apps/bin/starling-server.ts', import.meta.url));
   const all = { io_uring: withRing, aio: withAio, 'I/O threads': trials('io_uring', 2) };
   for (const [name, make] of Object.entries(all)) {
     networkConformance(`direct sockets, ${name}`, make);

@@ -28,7 +28,7 @@ function lockPath(t: TestContext): string {
 
 /** Starts a process that tries to take the lock whenever it receives a message. */
 async function contender(t: TestContext, path: string): Promise<ChildProcess> {
-  const module = JSON.stringify(new URL('./locks.js', import.meta.url));
+  const module = JSON.stringify(new URL('./locks.ts', import.meta.url));
   const program = `import(${module}).then((made) => {
     process.on('message', () => {
       made.nodeLocks().take(process.argv[1], 'child', (lock) => process.send(lock.code ?? 'held'));

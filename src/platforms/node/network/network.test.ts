@@ -175,8 +175,8 @@ test(
 
 /** An echo program with few file descriptors. It prints its port and each refused connection. */
 const echoProgram = `
-  import { findSocketInternals } from '${new URL('./socket-internals.js', import.meta.url).href}';
-  import { nodeNetwork } from '${new URL('./network.js', import.meta.url).href}';
+  import { findSocketInternals } from '${new URL('./socket-internals.ts', import.meta.url).href}';
+  import { nodeNetwork } from '${new URL('./network.ts', import.meta.url).href}';
   const network = nodeNetwork(findSocketInternals());
   const at = { host: '127.0.0.1', port: 0, backlog: 511, refused: (why) => console.log(why.code) };
   const accepted = (connection) => {

@@ -26,7 +26,7 @@ test(`no invariant is broken in ${count} scenarios`, () => {
 });
 
 test('seeds that once failed now pass', () => {
-  const list = readFileSync(new URL('../../../../../test/seeds.txt', import.meta.url), 'latin1');
+  const list = readFileSync(new URL('../../../../test/seeds.txt', import.meta.url), 'latin1');
   for (const line of list.split('\n')) {
     const [seed, profile, environment] = line.split(' ');
     if (line === '' || seed === '#') continue;
