@@ -49,7 +49,7 @@ export const ownDirectives: Descriptions = {
   'backup-s3-storage-class':
     "The storage class of uploaded objects. If it is not set, the bucket's default applies.",
   'backup-s3-encryption':
-    "Server-side encryption of uploaded objects: `AES256`, `aws:kms` or `aws:kms:KEY`. If it is not set, the bucket's default applies.",
+    "Server-side encryption of uploaded objects: `AES256`, `aws:kms[:KEY]` or `aws:kms:dsse[:KEY]`. If it is not set, the bucket's default applies.",
   'restore-from':
     'The backup from which to [restore](../operations/backups.md) the data set at start-up. `CONFIG REWRITE` saves the `restore-*` directives only with `restore-if-empty`.',
   'restore-if-empty':

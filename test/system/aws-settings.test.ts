@@ -3,7 +3,8 @@
  * others get credentials from mock services on loopback.
  */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -87,6 +88,11 @@ const cases: readonly Case[] = [
     },
     client: { ...byPath, endpoint: 'https://s3.test', region: 'x' },
     command: { StorageClass: 'GLACIER_IR', ServerSideEncryption: 'aws:kms', SSEKMSKeyId: 'k' },
+  },
+  { directives: { encryption: 'aws:kms:dsse' }, command: { ServerSideEncryption: 'aws:kms:dsse' } },
+  {
+    directives: { encryption: 'aws:kms:dsse:arn:aws:kms:k' },
+    command: { ServerSideEncryption: 'aws:kms:dsse', SSEKMSKeyId: 'arn:aws:kms:k' },
   },
 ];
 
@@ -250,6 +256,40 @@ test('a role is assumed with a web identity or a source profile, through the pro
     "Can't get S3 credentials from the profile default: credential_process exited with status 3",
   );
   assert.deepEqual(new Set(asked), new Set(['POST http://sts.test/']));
+});
+
+test("single sign-on is asked in its own region, and STS in the bucket's", async (t) => {
+  const { url } = await unreliable(t, ({ headers }, response) => {
+    const region = /\/\d{8}\/([\w-]+)\/sts/.exec(headers.authorization ?? '')?.[1];
+    const roleCredentials = { accessKeyId: 'sso', secretAccessKey: 's', sessionToken: 't' };
+    const fields = `<AccessKeyId>${region}</AccessKeyId><SecretAccessKey>s</SecretAccessKey>`;
+    const result = `<AssumeRoleResult><Credentials>${fields}</Credentials></AssumeRoleResult>`;
+    if (region !== undefined) response.end(`<AssumeRoleResponse>${result}</AssumeRoleResponse>`);
+    else
+      response.end(JSON.stringify({ roleCredentials: { ...roleCredentials, expiration: 4e12 } }));
+  });
+  const HOME = scratchDirectory(t);
+  const cache = join(HOME, '.aws/sso/cache');
+  const token = JSON.stringify({ accessToken: 'a', expiresAt: Expiration });
+  mkdirSync(cache, { recursive: true });
+  writeFileSync(join(cache, `${hash('sha1', 'https://start.test')}.json`), token);
+  const lookUpWith = (region: string): Promise<string> => {
+    const config =
+      `[default]\nsso_start_url=https://start.test\nsso_region=${region}\nsso_account_id=1\n` +
+      'sso_role_name=r\n[profile role]\nrole_arn=a\nsource_profile=default\n';
+    const mocked = { HOME, AWS_ENDPOINT_URL: url, AWS_PROFILE: 'role' };
+    return lookUp(environmentWith(t, mocked, config), { region: 'sa-east-1' });
+  };
+  assert.equal(await lookUpWith('eu-north-1'), 'sa-east-1');
+  // The request is unsigned and goes to the mock, so only an invalid region shows which is used.
+  assert.match(await lookUpWith('no/region'), /no\/region/);
+});
+
+test('the messages of node --watch are not taken for credentials', async (t) => {
+  assert.equal(
+    await lookUp(environmentWith(t, { ...keys, WATCH_REPORT_DEPENDENCIES: '1' })),
+    'key',
+  );
 });
 
 test('a profile may be in UTF-16, and mistakes in the settings are named', async (t) => {

@@ -172,7 +172,7 @@ class JobThread {
     if (message.says === 'report') this.#job?.owner.reported(message.message);
     else if (message.says === 'failed') this.#finish(new Failure('EJOB', message.why));
     else if (message.says === 'done') this.#finish(undefined);
-    else if (!this.isStopped) this.#onIdle?.(this);
+    else if (message.says === 'idle' && !this.isStopped) this.#onIdle?.(this);
   }
 
   #finish(result: Failure | undefined): void {

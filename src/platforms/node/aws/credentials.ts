@@ -42,10 +42,12 @@ export async function credentialsFor({ ca, region, roleFrom }: Settings): Promis
   const { env } = process;
   if (roleFrom !== '') return fromMetadata(roleFrom).catch(failing('backup-s3-role-from'));
   if (env.AWS_ACCESS_KEY_ID && env.AWS_SECRET_ACCESS_KEY) return fromEnv()();
-  const clientConfig = { ...clientDefaults, region, requestHandler: handlerTrusting(ca) };
+  const clientConfig = { ...clientDefaults, requestHandler: handlerTrusting(ca) };
+  // A region in `clientConfig` would override the profile's `sso_region`.
+  const init = { clientConfig, parentClientConfig: { region } };
   const profile = getProfileName({});
   externalDataInterceptor.interceptToken('exec', runProcess);
-  const found = await fromIni({ clientConfig })().catch((error: Error) =>
+  const found = await fromIni(init)().catch((error: Error) =>
     error.message.startsWith(`Could not resolve credentials using profile: [${profile}]`)
       ? undefined
       : failing(`the profile ${profile}`)(error),
@@ -53,7 +55,7 @@ export async function credentialsFor({ ca, region, roleFrom }: Settings): Promis
   if (found !== undefined) return found;
   if (!env.AWS_WEB_IDENTITY_TOKEN_FILE || !env.AWS_ROLE_ARN) throw new Error(noCredentials);
   const roleSessionName = env.AWS_ROLE_SESSION_NAME || 'starling-backup';
-  const provider = fromTokenFile({ clientConfig, roleSessionName });
+  const provider = fromTokenFile({ ...init, roleSessionName });
   return provider().catch(failing(`the role ${env.AWS_ROLE_ARN}`));
 }
 

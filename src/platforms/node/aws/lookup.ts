@@ -32,7 +32,10 @@ export function findBucket(
     void worker.terminate();
   };
   const timer = setTimeout(end, lookupMsMax, 'The lookup of the S3 credentials timed out');
-  worker.on('message', end);
+  // Under `node --watch`, Node sends messages of its own through the same port.
+  worker.on('message', ({ found }: { found?: BucketAccess | string }) => {
+    if (found !== undefined) end(found);
+  });
   worker.on('error', ({ message }) => end(message));
   worker.on('exit', () => {
     clearTimeout(timer);

@@ -48,4 +48,4 @@ function certificatesIn(path: string): string | undefined {
 
 void accessFor(workerData.query)
   .catch((error: Error) => error.message)
-  .then((result) => parentPort?.postMessage(result));
+  .then((result) => parentPort?.postMessage({ found: result }));

@@ -290,10 +290,9 @@ export class S3Store implements BackupStore {
     ];
     const headers: Record<string, string> = {};
     if (storageClass !== '') headers['x-amz-storage-class'] = storageClass;
-    const key = encryption.startsWith('aws:kms:') ? encryption.slice('aws:kms:'.length) : '';
-    if (encryption !== '') {
-      headers['x-amz-server-side-encryption'] = key === '' ? encryption : 'aws:kms';
-    }
+    const [, kind = encryption, key = ''] =
+      /^(aws:kms(?::dsse)?)(?::(.*))?$/.exec(encryption) ?? [];
+    if (kind !== '') headers['x-amz-server-side-encryption'] = kind;
     if (key !== '') headers['x-amz-server-side-encryption-aws-kms-key-id'] = key;
     return headers;
   }
