@@ -9,7 +9,7 @@
 set -eu
 dest=${1:?usage: build-released.sh DEST}
 root=$(dirname "$(readlink -f "$0")")/..
-released=b2b187ca # 0.8.0
+released=7b34c8106 # 0.9.0
 if [ "$dest" = --is-possible ]; then exec git -C "$root" cat-file -e "$released"; fi
 mkdir -p "$dest"
 git -C "$root" archive "$released" | tar -x -C "$dest"

@@ -26,8 +26,8 @@ const nodeTimeoutMs = 5000;
 const seeds = extent(12, 100);
 
 async function previousRelease(): Promise<Release> {
-  const directory = new URL('../../src/cluster/', pathToFileURL(released ?? ''));
-  const files = ['cluster.js', 'node.js', 'nodes-file.js', 'bus/codec.js'];
+  const directory = new URL('../../../src/topologies/cluster/', pathToFileURL(released ?? ''));
+  const files = ['cluster.ts', 'node.ts', 'nodes-file.ts', 'bus/codec.ts'];
   const modules = await Promise.all(files.map((file) => import(new URL(file, directory).href)));
   return Object.assign({}, ...modules);
 }

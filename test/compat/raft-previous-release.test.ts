@@ -96,6 +96,7 @@ test('a cluster is upgraded and taken back in the middle of moves', { skip }, as
   const [a, b] = shards;
   const keyCount = 4000;
   await a.start(released);
+  await a.replies('SHARD CREATE', /^OK/);
   await a.replies('SET a-first-write x', /^OK/);
   await a.run(
     ...Array.from(

@@ -4,9 +4,9 @@
  * version in INFO and HELLO.
  */
 export const redisVersion = '8.8.0';
-export const starlingVersion = '0.9.0';
+export const starlingVersion = '0.10.0';
 /** The oldest release that this one runs beside during a rolling upgrade. */
-export const previousRelease = '0.8.0';
+export const previousRelease = '0.9.0';
 
 /** Defined by the bundler; see `scripts/source-commit.ts`. */
 declare const STARLING_COMMIT: string | undefined;

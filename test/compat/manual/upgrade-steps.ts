@@ -8,10 +8,4 @@ interface UpgradeStep {
 }
 
 /** The changelog must describe each change that makes one necessary. Empty this after a release. */
-export const upgradeSteps: readonly UpgradeStep[] = [
-  {
-    page: 'operations/raft-cluster.md',
-    before: '$ starling-cli -p 7001 SET foo bar',
-    after: '$ starling-cli -p 7001 SHARD CREATE\nOK\n$ starling-cli -p 7001 SET foo bar',
-  },
-];
+export const upgradeSteps: readonly UpgradeStep[] = [];

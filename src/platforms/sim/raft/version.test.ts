@@ -26,7 +26,7 @@ test('a member runs beside the previous release, and refuses an older one', () =
     group.advance(1000);
     return leader.raft?.transport.isResponsive(followers[0].raft?.state.id ?? '') === true;
   };
-  for (const release of ['', previousRelease, '0.10.0']) assert.ok(isConnected(release), release);
+  for (const release of ['', previousRelease, '1.0.0']) assert.ok(isConnected(release), release);
   assert.ok(!isConnected('0.7.0'));
   const line = `0.7.0 cannot run beside ${starlingVersion}. Upgrade through ${previousRelease}`;
   for (const { machine } of [leader, followers[0]]) {
