@@ -249,8 +249,14 @@ async function recordRaft(): Promise<void> {
   await Promise.all(ports.map((port) => old.stop(port, port === three ? 'SIGKILL' : 'SIGTERM')));
 }
 
-/** Waits until each directory of the backup has a change file that was closed after this call. */
+/** Waits until each directory of the backup has a snapshot, and a change file that began later. */
 async function awaitBackup(...shards: readonly number[]): Promise<void> {
+  await until('each directory has a snapshot', () => {
+    const directories = readdirSync(join(old.directory, 'files'));
+    const hasSnapshot = (name: string): boolean =>
+      filesIn(join(old.directory, 'files', name)).some((path) => path.endsWith('.rdb'));
+    return directories.length === shards.length && directories.every(hasSnapshot);
+  });
   const stamp = new Date().toISOString().replaceAll(':', '-');
   for (const [i, port] of shards.entries())
     await run(port, `SET {${'ba'[i]}} 1`, `DEL {${'ba'[i]}}`);
