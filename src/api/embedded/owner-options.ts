@@ -6,19 +6,17 @@
  * (2) A process that finds a running owner raises that server's policy before `open` resolves.
  * (3) The owner records its options, so that a follower with the same ones need not ask a server
  *     that may be paused. A follower cannot open if it asked for a backup that the owner lacks.
- * (4) Earlier releases saved an RDB file, which other programs may copy or load. A directory that
- *     has such a file keeps the server's default save points, so that it does not go stale.
- * (5) A process follows an owner of the previous release or a later one. It learns the release from
+ * (4) A process follows an owner of the previous release or a later one. It learns the release from
  *     the record, or else from the server.
  */
 
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { Failure } from '../../common/platform/failure.ts';
 import { holderText, type Lock, lockedCode } from '../../common/platform/locks.ts';
-import { starlingVersion } from '../../database/engine/version.ts';
+import { isTooOld, previousRelease, starlingVersion } from '../../database/engine/version.ts';
 import { privateName } from '../../host/local-socket.ts';
 import { directiveArgument } from '../../host/options/directives.ts';
 import { clearTimeout, setTimeout } from '../../platforms/node/timers.ts';
@@ -32,7 +30,6 @@ import type { Settings } from './settings.ts';
 
 interface OwnerRecord {
   readonly holder: string;
-  /** Absent in the records of 0.8.0. */
   readonly release: string;
   /** True for a tool, which stops its server when an application opens the directory. */
   readonly yields: boolean;
@@ -48,8 +45,6 @@ interface OwnerRecord {
   readonly moduleFiles: Readonly<Record<string, string>>;
 }
 
-/** See (5). */
-const oldestRelease = '0.8.0';
 const recordName = 'owner.json';
 const policies = ['no', 'everysec', 'always'];
 const demandName = /^(everysec|always)-[0-9a-f]+\.lock$/;
@@ -85,15 +80,13 @@ export async function ownerArguments(candidate: Candidate): Promise<readonly str
   const { demand, directory, settings } = candidate;
   const { path } = directory;
   const directives: Record<string, string> = { ...settings.directives };
-  const previous = recordOf(path)?.directives;
   if (settings.isTool) {
-    for (const [name, arg] of Object.entries(previous ?? {})) {
+    for (const [name, arg] of Object.entries(recordOf(path)?.directives ?? {})) {
       // The data does not need the application's modules, and a data directory must not run code.
       if (name === 'loadmodule' && /\.[cm]?[jt]s\b/i.test(String(arg))) continue;
       if (fileDirective.test(name) && String(arg).startsWith(`--${name} `)) directives[name] = arg;
     }
   }
-  if (keepsRdb(candidate, previous)) delete directives.save;
   let { policy } = settings;
   let isAsked = false;
   for (const name of readdirSync(join(path, privateName))) {
@@ -124,18 +117,6 @@ export async function ownerArguments(candidate: Candidate): Promise<readonly str
   return Object.values(directives);
 }
 
-/** See (4). `previous` is the directives of the last owner that recorded them. */
-function keepsRdb(
-  { directory, settings }: Candidate,
-  previous: OwnerRecord['directives'] | undefined,
-): boolean {
-  const has = (name: string): boolean => existsSync(join(directory.path, name));
-  if (settings.given.includes('save')) return false;
-  if (previous === undefined) return has(settings.rdbFile) && has(settings.aofDirectory);
-  // A tool does not know the file's name.
-  return previous?.save === undefined && (settings.isTool || has(settings.rdbFile));
-}
-
 export function isThreaded({ directory }: Candidate, holder: string): boolean {
   const record = recordOf(directory.path);
   return record?.holder === holder && record.threaded === true;
@@ -163,8 +144,7 @@ export async function agreeWithOwner(
   const { directory, receive, settings } = candidate;
   const { backupTo, directives, policy } = settings;
   const record = recordOf(directory.path);
-  // The records of 0.8.0 are the first that have `versions`.
-  const isKnown = record?.holder === holder && record.versions !== undefined;
+  const isKnown = record?.holder === holder && !isTooOld(String(record.release));
   const theirs = isKnown ? record.directives : undefined;
   const owned = `${directory.path} is owned by ${holder}`;
   const isMet = (one: string): boolean =>
@@ -235,14 +215,14 @@ export function changedFilesWarning(
   );
 }
 
-/** See (5). */
+/** See (4). */
 async function tooOld(calls: Calls, owned: string): Promise<Error | undefined> {
   const info = String(await calls.call(['INFO', 'server'], false));
   const release = /^starling_version:(\S+)/m.exec(info)?.[1] ?? '0';
-  if (release.localeCompare(oldestRelease, 'en', { numeric: true }) >= 0) return undefined;
+  if (!isTooOld(release)) return undefined;
   return new Error(
     `${owned}, which runs Starling ${release}. Stop that process, or upgrade through ` +
-      `${oldestRelease} first`,
+      `${previousRelease} first`,
   );
 }
 

@@ -25,7 +25,6 @@ export interface Settings {
   /** Empty without backups. */
   readonly backupTo: string;
   readonly aofDirectory: string;
-  readonly rdbFile: string;
   readonly isMemory: boolean;
   readonly isInline: boolean;
   readonly modules: NonNullable<OpenOptions['modules']>;
@@ -116,7 +115,6 @@ export function settingsOf(unchecked: unknown, isMemory: boolean): Settings {
     policy: String(directives.appendfsync ?? 'everysec').toLowerCase(),
     backupTo: String(directives['backup-to'] ?? ''),
     aofDirectory: String(given.get('appenddirname') ?? 'appendonlydir'),
-    rdbFile: String(given.get('dbfilename') ?? 'dump.rdb'),
     isMemory,
     isInline: options.inline === true,
     modules,

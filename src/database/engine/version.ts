@@ -8,6 +8,15 @@ export const starlingVersion = '0.10.0';
 /** The oldest release that this one runs beside during a rolling upgrade. */
 export const previousRelease = '0.9.0';
 
+/** True if a release is older than `previousRelease`, or is not stated. */
+export function isTooOld(release: string): boolean {
+  const rankOf = (version: string): number => {
+    const [major, minor] = version.split('.').map(Number);
+    return major * 1e6 + minor;
+  };
+  return !(rankOf(release) >= rankOf(previousRelease));
+}
+
 /** Defined by the bundler; see `scripts/source-commit.ts`. */
 declare const STARLING_COMMIT: string | undefined;
 const commit = typeof STARLING_COMMIT === 'string' ? STARLING_COMMIT : '';

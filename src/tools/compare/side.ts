@@ -265,9 +265,8 @@ export class Side {
     const [noTouch, reply] = await client.ask([['CLIENT', 'NO-TOUCH', 'ON'], ['INFO']]);
     const info = new Info(bytesOf(reply));
     if (this.#options.isSingleNode && info.text('raft_enabled') === '1') {
-      // In release 0.8.0, which lacks this subcommand, READONLY has the same effect.
       const error = errorOf((await client.ask([['RAFT', 'STALEREADS']]))[0]);
-      if (error !== undefined && !error.includes('unknown subcommand')) {
+      if (error !== undefined) {
         client.connection.close();
         throw new Error(error);
       }

@@ -127,21 +127,17 @@ test('a killed run has recorded its synced writes and its own RDB file', async (
   assert(!fs.existsSync(join(directory, 'dump.rdb.ignored')));
 });
 
-test('the RDB file that an earlier release saved stays current until it is deleted', async (t) => {
+test('an RDB file that an earlier release saved is neither loaded nor changed', async (t) => {
   const directory = scratchDirectory(t);
   const rdb = join(directory, 'dump.rdb');
   await runOnce(directory, ['SAVE']);
-  // Earlier releases write no records.
+  const saved = fs.readFileSync(rdb);
+  // The first releases wrote no records.
   fs.rmSync(join(directory, '.starling'), { recursive: true });
-  await runOnce(directory, ['SET', 'key', 'first']);
-  assert(fs.readFileSync(rdb).includes('first'));
-  await tool('starling-cli', '--dir', directory, 'SET', 'key', 'second');
-  assert(fs.readFileSync(rdb).includes('second'));
-  await runOnce(directory, ['SET', 'key', 'third']);
-  assert(fs.readFileSync(rdb).includes('third'));
-  fs.rmSync(rdb);
-  await runOnce(directory, ['SET', 'key', 'fourth']);
-  assert(!fs.existsSync(rdb));
+  await runOnce(directory, ['INCR', 'runs']);
+  await tool('starling-cli', '--dir', directory, 'INCR', 'runs');
+  assert.equal(await runOnce(directory, ['INCR', 'runs']), 3);
+  assert.deepEqual(fs.readFileSync(rdb), saved);
 });
 
 test('without the manifest, writes apply once', async (t) => {

@@ -208,25 +208,25 @@ test('without a code cache in the package, the first start saves one elsewhere',
   assert.deepEqual([fs.readdirSync(caches).length, fs.readdirSync(copy)], [2, names]);
 });
 
-test('an owner before 0.8.0 is refused, and one whose record is missing is asked', async (t) => {
+test('an owner that records no release is asked, and refused if it is too old', async (t) => {
   const directory = scratchDirectory(t);
   await new Application(t, directory, 'await open(directory); console.log(1); stay();').line();
   const path = join(directory, '.starling/owner.json');
-  const { release, versions: _, ...earlier } = JSON.parse(fs.readFileSync(path, 'utf8'));
+  const { release, ...earlier } = JSON.parse(fs.readFileSync(path, 'utf8'));
   assert.match(String(await runOnce(directory, ['INFO'])), new RegExp(`_version:${release}\r`));
   fs.writeFileSync(path, JSON.stringify(earlier));
   assert.equal(await runOnce(directory, ['PING']), 'PONG');
   if (process.platform === 'win32') return;
-  // This server takes the place of the owner's, and replies to every command as INFO of 0.7.0 does.
+  // This server takes the place of the owner's, and replies to every command as INFO of 0.8.0 does.
   const socket = join(directory, '.starling/socket');
   fs.unlinkSync(socket);
   const old = createServer((client) => {
     client.on('error', () => {});
     client.on('data', (data) => {
       const count = String(data).match(/^\*/gm)?.length ?? 0;
-      client.write('$22\r\nstarling_version:0.7.0\r\n'.repeat(count));
+      client.write('$22\r\nstarling_version:0.8.0\r\n'.repeat(count));
     });
   }).listen(socket);
   t.after(() => old.close());
-  await assert.rejects(open(directory), /runs Starling 0\.7\.0.* upgrade through 0\.8\.0/);
+  await assert.rejects(open(directory), /runs Starling 0\.8\.0.* upgrade through 0\.\d+\.0/);
 });

@@ -5,7 +5,7 @@
  *     as they did then. A session that repeats another server's commands therefore carries none,
  *     unless that server is known to be Redis (`Session.carriesMemberTimes`).
  * (2) Each carried TTL is therefore propagated by a command of its own, after the command that
- *     carried it. That also keeps a replica equal that runs 0.2.0.
+ *     carried it.
  */
 import { asciiUpper } from '../../../common/base/ascii.ts';
 import { ByteList } from '../../../storage/structures/byte-list.ts';

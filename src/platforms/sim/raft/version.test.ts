@@ -4,6 +4,7 @@ import { Crc64 } from '../../../common/base/crc64.ts';
 import { previousRelease, starlingVersion } from '../../../database/engine/version.ts';
 import type { Raft } from '../../../topologies/raft/raft.ts';
 import { dataEntry } from '../../../topologies/raft/storage/record.ts';
+import { ShardedCluster } from '../shards/cluster.ts';
 import { Group } from './group.ts';
 import type { RaftMember } from './member.ts';
 
@@ -26,11 +27,29 @@ test('a member runs beside the previous release, and refuses an older one', () =
     group.advance(1000);
     return leader.raft?.transport.isResponsive(followers[0].raft?.state.id ?? '') === true;
   };
-  for (const release of ['', previousRelease, '1.0.0']) assert.ok(isConnected(release), release);
-  assert.ok(!isConnected('0.7.0'));
-  const line = `0.7.0 cannot run beside ${starlingVersion}. Upgrade through ${previousRelease}`;
-  for (const { machine } of [leader, followers[0]]) {
-    assert.ok(machine.lines.some((one) => one.includes(line)));
+  for (const release of [previousRelease, '1.0.0']) assert.ok(isConnected(release), release);
+  for (const release of ['0.7.0', '']) {
+    assert.ok(!isConnected(release));
+    const name = release || '0.8.0 or earlier';
+    const line = `${name} cannot run beside ${starlingVersion}. Upgrade through ${previousRelease}`;
+    for (const { machine } of [leader, followers[0]]) {
+      assert.ok(machine.lines.some((one) => one.includes(line)));
+    }
+  }
+});
+
+test('a shard refuses one of an older release, and each link logs that once', () => {
+  const cluster = new ShardedCluster(1, 2, { size: 1 });
+  const [first, second] = cluster.groups;
+  pose(second.leader, '0.7.0');
+  cluster.shardOf(first).leader?.gossip.linkTo(cluster.idOf(second)).close();
+  cluster.shardOf(second).leader?.gossip.linkTo(cluster.idOf(first)).close();
+  first.advance(20_000);
+  assert.deepEqual(cluster.shardOf(first).state?.unreachable, [cluster.idOf(second)]);
+  for (const { leader } of cluster.groups) {
+    const lines = leader.machine.lines.filter((line) => line.includes('0.7.0 cannot run beside'));
+    // The second shard also has a link to `cluster-join`.
+    assert.equal(lines.length, leader === first.leader ? 1 : 2);
   }
 });
 

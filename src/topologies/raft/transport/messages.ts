@@ -30,12 +30,12 @@ const identity = {
   listed: 'text',
   hasData: 'flag',
   databases: 'number',
-  /** The format version, twice. Release 0.8.0 refuses a peer that states an earlier one. */
+  /** The format version, twice. No supported release reads it, but a field keeps its position. */
   version: 'number?',
   markedVersion: 'number?',
   /** `Sharding.kind`, or empty without `cluster-enabled`. */
   sharding: 'text?',
-  /** Empty up to release 0.8.0; see releases.ts. */
+  /** See releases.ts. */
   release: 'text?',
 } as const;
 
@@ -60,7 +60,7 @@ const schemas = {
     mayLead: 'flag',
     integrity: 'integrity',
     address: 'text',
-    // The format version, twice. It makes a member of release 0.8.0 move its directory up.
+    // Unused, like the versions in `identity`.
     markedVersion: 'number',
     readyVersion: 'number',
     // See leadership/preference.ts, membership/zones.ts and snapshots/backpressure.ts.

@@ -252,8 +252,7 @@ export class Peers implements ChannelOwner {
 
   #admit({ dialed }: Channel, step: HandshakeStep): HandshakeStep {
     if (step.is !== 'done' || this.#isOwn(step.peer)) return step;
-    const { copies, releases } = this.#transport;
-    const reason = releases.refusal(step.peer) ?? copies.refusal(step.peer, dialed);
+    const reason = this.#transport.copies.refusal(step.peer, dialed);
     if (reason === undefined) return step;
     return {
       is: 'failed',

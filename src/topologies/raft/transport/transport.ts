@@ -32,7 +32,6 @@ import type { Credentials } from './handshake.ts';
 import { Latencies } from './latencies.ts';
 import type { Message, MessageOf } from './messages.ts';
 import { Peers } from './peers.ts';
-import { Releases } from './releases.ts';
 
 const passwordsMax = 8;
 const pingsPerTimeout = 5;
@@ -70,7 +69,6 @@ export class Transport {
   readonly dialer: Dialer;
   readonly copies: Copies;
   readonly peers: Peers;
-  readonly releases: Releases;
   readonly latencies = new Latencies(() => this.#raft.host.engine.monotonicUs());
   readonly #raft: TransportHost;
   readonly #contacts = new Map<MemberId, Contact>();
@@ -87,7 +85,6 @@ export class Transport {
     this.copies = new Copies(raft, this);
     this.dialer = new Dialer(raft.host.config);
     this.peers = new Peers(raft, this);
-    this.releases = new Releases(raft, this);
     this.#firstPasswords = this.#passwords();
   }
 
@@ -310,7 +307,6 @@ export class Transport {
     const { dialed, id } = channel;
     this.#ping(channel);
     if (dialed === undefined) return;
-    this.releases.ask(channel);
     this.aimBeacon();
     this.#raft.event(() => consensus.leadership?.reconnected(id));
   }

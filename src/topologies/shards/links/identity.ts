@@ -18,7 +18,6 @@
 import { RecentMap } from '../../raft/membership/recent-map.ts';
 import { listedAddresses } from '../../raft/transport/address.ts';
 import type { Identity } from '../../raft/transport/messages.ts';
-import { releaseRefusal } from '../../raft/transport/releases.ts';
 import { parseWelcome } from '../joining.ts';
 import type { ShardId, ShardMap } from '../map/shard-map.ts';
 import { withMap } from '../map/shard-state.ts';
@@ -45,8 +44,6 @@ export class ShardIdentity {
   isStarting: boolean;
   /** Why another shard has last turned this one away, until one answers. */
   refusal = '';
-  /** What INFO has said of the leaders that state no release; see raft/transport/releases.ts. */
-  readonly releases = new RecentMap<ShardId, string>();
   readonly #leader: ShardLeader;
   readonly #sinceMs: number;
   readonly #seed: ShardLink;
@@ -263,10 +260,8 @@ export class ShardIdentity {
   }
 
   /** Returns why a peer may not speak for its shard; see (1). */
-  refusalOf({ address: claim, id, listed, release }: Identity): string | undefined {
+  refusalOf({ address: claim, id, listed }: Identity): string | undefined {
     const { map, state } = this.#leader;
-    const tooOld = release === '' ? releaseRefusal(this.releases.get(id) ?? '') : undefined;
-    if (tooOld !== undefined) return tooOld;
     if (id === state.id || map.plan.removed.includes(id)) return undefined;
     const isElsewhere = this.#isElsewhere(id, listed.split(' '));
     if (isElsewhere === undefined && claim === 'moved') return unconfirmed;

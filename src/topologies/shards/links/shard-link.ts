@@ -15,7 +15,7 @@ import type { Reply } from '../../../common/resp/reply.ts';
 import { parseMemberAddress } from '../../../database/engine/config/directives/raft.ts';
 import type { Handshake } from '../../raft/transport/handshake.ts';
 import type { Identity } from '../../raft/transport/messages.ts';
-import { releaseIn, releaseRefusal } from '../../raft/transport/releases.ts';
+import { isReleaseRefusal } from '../../raft/transport/releases.ts';
 import type { ShardId } from '../map/shard-map.ts';
 import type { ShardLeader } from '../shard-leader.ts';
 import {
@@ -73,6 +73,7 @@ export class ShardLink {
   #expected = '';
   #address = '';
   #problem = '';
+  #loggedRefusal = '';
 
   constructor(leader: ShardLeader, options: ShardLinkOptions) {
     this.#leader = leader;
@@ -141,6 +142,10 @@ export class ShardLink {
       if (why === otherMembers) this.rejection = 'members';
       if (why === unconfirmed) this.rejection = 'unconfirmed';
       this.#problem = `${address}: ${why}`;
+      if (isReleaseRefusal(why) && why !== this.#loggedRefusal) {
+        this.#loggedRefusal = why;
+        this.#leader.log('warning', `Can't connect to the shard at ${this.#problem}`);
+      }
       if (this.#isReady) this.close(why);
       else {
         this.#link = undefined;
@@ -190,24 +195,7 @@ export class ShardLink {
         this.#shakeHands(link, ['SHARDLINK', 'HELLO', bytesOf(step.send)], failed);
       } else if (!this.#options.isGuest && !(step.isMember && this.#isWanted(step.peer))) {
         failed('it belongs to another shard');
-      } else if (step.isMember && step.peer.release === '') {
-        this.#askRelease(link, step.peer.id, failed);
       } else this.#open();
-    });
-  }
-
-  #askRelease(link: Link, id: ShardId, failed: (why: string) => void): void {
-    link.send(['INFO', 'server'], (reply) => {
-      if (reply === undefined || this.#link !== link) return;
-      const release = releaseIn(reply);
-      const refusal = releaseRefusal(release);
-      const { releases } = this.#leader.identity;
-      if (refusal !== undefined && releases.get(id) !== release) {
-        this.#leader.log('warning', `Refusing shard ${id}: ${refusal}`);
-      }
-      releases.set(id, release);
-      if (refusal === undefined) this.#open();
-      else failed(refusal);
     });
   }
 
