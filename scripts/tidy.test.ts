@@ -34,6 +34,11 @@ test('a stored value does not depend on the math library', () => {
   );
 });
 
+test('a property test awaits its result', () => {
+  const code = 'await fc.assert(a);\n  fc.assert(b);\n';
+  assertOne(problemsOf('src/common/base/x.test.ts', code), /:3: fc\.assert returns a promise/);
+});
+
 describe('imports', () => {
   const low: [string, string] = ['src/common/base/low.ts', note];
   const high: [string, string] = ['src/database/engine/high.ts', note];

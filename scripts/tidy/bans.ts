@@ -73,6 +73,7 @@ export function checkBans(source: Source): string[] {
     ...words(source),
     ...raft(source),
     ...platformMath(source),
+    ...floatingProperties(source),
   ];
 }
 
@@ -101,6 +102,12 @@ function raft(source: Source): string[] {
     return [];
   const say = (): string => 'commands do not know about Raft: use a trait or the mode';
   return hits(source, source.strings, /\braft|Raft/g, say);
+}
+
+/** Biome allows floating promises in tests, because `test()` returns one. */
+function floatingProperties(source: Source): string[] {
+  const say = (): string => 'fc.assert returns a promise: await it';
+  return hits(source, source.code, /^ *fc\.assert\(/gm, say);
 }
 
 function purity(source: Source): string[] {

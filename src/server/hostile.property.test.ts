@@ -217,8 +217,8 @@ function fits(name: string, reply: Reply): boolean {
   }
 }
 
-test('interleaved clients each get their own replies, in order', () => {
-  fc.assert(fc.property(fc.array(step, { maxLength: 60, size: 'max' }), play), {
+test('interleaved clients each get their own replies, in order', async () => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 60, size: 'max' }), play), {
     numRuns: repetitions(80),
   });
 });

@@ -25,7 +25,7 @@ const length = fc
   .tuple(fc.integer({ min: 4, max: 70 }), fc.constantFrom(-1, 0, 1, 64, 65, 517))
   .map(([kib, more]) => 1024 * kib + more);
 
-test('kernels and their fallbacks give the same replies and values', () => {
+test('kernels and their fallbacks give the same replies and values', async () => {
   const client = new TestServer().connect();
   const repliesOf = (seed: number, lengths: readonly number[]): string[] => {
     const random = new Prng(seed);
@@ -60,7 +60,7 @@ test('kernels and their fallbacks give the same replies and values', () => {
       systemMemory.use(undefined);
     }
   });
-  fc.assert(property, { numRuns: 25 });
+  await fc.assert(property, { numRuns: 25 });
 });
 
 test('the 128-bit hash of a short input is the same without the kernels', (t) => {

@@ -65,8 +65,8 @@ const unit = fc.oneof(
 );
 const cuts = fc.array(fc.nat(1000), { maxLength: 15 });
 
-test('a stream is applied and forwarded identically however it is split', () => {
-  fc.assert(
+test('a stream is applied and forwarded identically however it is split', async () => {
+  await fc.assert(
     fc.property(fc.array(unit, { maxLength: 12 }), cuts, fc.nat(40), (units, at, missing) => {
       const text = units.join('');
       const whole = apply(text, []);
@@ -88,8 +88,8 @@ test('a stream is applied and forwarded identically however it is split', () => 
   );
 });
 
-test("versions of the primary's files are no part of the stream, however it is split", () => {
-  fc.assert(
+test("versions of the primary's files are no part of the stream, however it is split", async () => {
+  await fc.assert(
     fc.property(fc.array(unit, { maxLength: 6 }), cuts, (units, at) => {
       const versions = units.map((_, i) => `4000000000.1798000000000.${i}.1798000000001`);
       const text = units.map((each, i) => `${each}#${versions[i]}\n`).join('');

@@ -33,8 +33,8 @@ function loaded(): TestServer {
   return server;
 }
 
-test('requests get the same replies singly and in a prefetched batch', () => {
-  fc.assert(
+test('requests get the same replies singly and in a prefetched batch', async () => {
+  await fc.assert(
     fc.property(fc.array(request, { minLength: 2, maxLength: 90 }), (requests) => {
       const alone = loaded().connect();
       let expected = '';
@@ -93,8 +93,8 @@ const anyRun = fc.record({
   others: fc.nat(10),
 });
 
-test('a batch of similar requests has the same replies, counts and data as single ones', () => {
-  fc.assert(
+test('a batch of similar requests has the same replies, counts and data as single ones', async () => {
+  await fc.assert(
     fc.property(fc.array(anyRun, { maxLength: 25 }), (runs) => {
       const requests = runs.flatMap(({ name, key, value, times, others }) => {
         const hasValue = name.endsWith('PUSH') || name === 'SET';
@@ -149,8 +149,8 @@ const rowOfOneCommand = fc.record({
 
 const withoutValue = new Set(['INCR', 'GET', 'LPOP', 'TYPE']);
 
-test('a batch of one command on many keys has the same replies and counts as single ones', () => {
-  fc.assert(
+test('a batch of one command on many keys has the same replies and counts as single ones', async () => {
+  await fc.assert(
     fc.property(fc.array(rowOfOneCommand, { minLength: 1, maxLength: 8 }), (rows) => {
       const requests = rows.flatMap(({ name, keys, value, strange }) =>
         keys.map((key, i) => {

@@ -38,8 +38,8 @@ const range = fc
     return { bytes, start: before, end: before + content.length };
   });
 
-test('ones are counted within the range only', () => {
-  fc.assert(
+test('ones are counted within the range only', async () => {
+  await fc.assert(
     fc.property(range, ({ bytes, start, end }) => {
       const ones = bitText(bytes, start, end).replaceAll('0', '').length;
       assert.equal(countOnes(bytes, start, end), ones);
@@ -48,8 +48,8 @@ test('ones are counted within the range only', () => {
   );
 });
 
-test('the first bit of either kind is found where reading from left to right finds it', () => {
-  fc.assert(
+test('the first bit of either kind is found where reading from left to right finds it', async () => {
+  await fc.assert(
     fc.property(range, ({ bytes, start, end }) => {
       const text = bitText(bytes, start, end);
       assert.equal(findBit(bytes, start, end, 0), text.indexOf('0'));
@@ -59,8 +59,8 @@ test('the first bit of either kind is found where reading from left to right fin
   );
 });
 
-test('a field of up to 53 bits is read as a number, with zeros past the end', () => {
-  fc.assert(
+test('a field of up to 53 bits is read as a number, with zeros past the end', async () => {
+  await fc.assert(
     fc.property(range, fc.nat(2000), fc.integer({ min: 1, max: 53 }), (from, offset, count) => {
       const { bytes, start, end } = from;
       const text = bitText(bytes, start, end)
@@ -72,9 +72,9 @@ test('a field of up to 53 bits is read as a number, with zeros past the end', ()
   );
 });
 
-test('words are combined bitwise, up to the given length', () => {
+test('words are combined bitwise, up to the given length', async () => {
   const words = fc.array(fc.integer(), { minLength: 8, maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(words, words, fc.nat(8), (a, b, length) => {
       const source = Int32Array.from(b);
       for (const [change, twin] of [

@@ -31,8 +31,8 @@ const range = fc
     return { bytes, start: Math.min(start, end), end: Math.max(start, end) };
   });
 
-test('ranges compare as Buffer compares them', () => {
-  fc.assert(
+test('ranges compare as Buffer compares them', async () => {
+  await fc.assert(
     fc.property(range, range, (a, b) => {
       const twin = Buffer.compare(
         a.bytes.subarray(a.start, a.end),
@@ -57,8 +57,8 @@ test('long ranges are ordered by their first difference, wherever it is', () => 
   }
 });
 
-test('a copy fills exactly its target range, short or long', () => {
-  fc.assert(
+test('a copy fills exactly its target range, short or long', async () => {
+  await fc.assert(
     fc.property(range, fc.nat(8), ({ bytes, start, end }, at) => {
       const target = new Uint8Array(end - start + at + 4).fill(7);
       copyBytes(bytes, start, end, target, at);
@@ -111,8 +111,8 @@ test('the bits of a NaN survive a copy', () => {
   }
 });
 
-test('the first occurrence of a byte in the range is found, and none after the range', () => {
-  fc.assert(
+test('the first occurrence of a byte in the range is found, and none after the range', async () => {
+  await fc.assert(
     fc.property(range, fc.constantFrom(0, 1, 2, 255), ({ bytes, start, end }, byte) => {
       const twin = Buffer.from(bytes.subarray(start, end)).indexOf(byte);
       assert.equal(indexOfByte(bytes, byte, start, end), twin < 0 ? -1 : start + twin);
@@ -120,8 +120,8 @@ test('the first occurrence of a byte in the range is found, and none after the r
   );
 });
 
-test('latin1 keeps all 256 byte values both ways, at any length', () => {
-  fc.assert(
+test('latin1 keeps all 256 byte values both ways, at any length', async () => {
+  await fc.assert(
     fc.property(range, ({ bytes, start, end }) => {
       const text = latin1(bytes, start, end);
       assert.equal(text, Buffer.from(bytes.subarray(start, end)).toString('latin1'));

@@ -22,8 +22,8 @@ test('the check value of CRC-16/XMODEM', () => {
   assert.equal(crc16(latin1Bytes(''), 0, 0), 0);
 });
 
-test('any range gives the remainder of the division', () => {
-  fc.assert(
+test('any range gives the remainder of the division', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       const around = Uint8Array.of(7, ...bytes, 7);
       assert.equal(crc16(around, 1, 1 + bytes.length), twin(bytes));

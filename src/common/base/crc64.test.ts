@@ -32,9 +32,9 @@ test('the check value of Redis', () => {
   assert.equal(crcOf(new Uint8Array(0)).value(), 0n);
 });
 
-test('any range in any pieces gives the CRC of the definition', () => {
+test('any range in any pieces gives the CRC of the definition', async () => {
   const pieces = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(pieces, (list) => {
       const crc = new Crc64();
       for (const piece of list) {

@@ -7,12 +7,12 @@ import { fc } from './fast-check.conformance.ts';
 const read = (bytes: Buffer): string => readEscaped(bytes, 0, bytes.length);
 const hex = (text: string): string => Buffer.from(escapedBytes(text)).toString('hex');
 
-test('any bytes survive the conversion to a string, and valid UTF-8 is the usual text', () => {
+test('any bytes survive the conversion to a string, and valid UTF-8 is the usual text', async () => {
   const text = fc.string({ unit: 'binary' }).map((one) => Buffer.from(one));
   const awkward = fc
     .constantFrom('efbfbd', 'efbbbf', 'edb280', 'eda0bd', 'f09f9380', 'f09f93', 'c080')
     .map((digits) => Buffer.from(digits, 'hex'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(text, awkward, fc.uint8Array())), (parts) => {
       const bytes = Buffer.concat(parts);
       assert.equal(hex(read(bytes)), bytes.toString('hex'));

@@ -85,8 +85,8 @@ const plainText = fc.string({
   maxLength: 8,
 });
 
-test('a pattern matches exactly what its tokens can consume', () => {
-  fc.assert(
+test('a pattern matches exactly what its tokens can consume', async () => {
+  await fc.assert(
     fc.property(patternText, plainText, fc.boolean(), (pattern, text, ignoreCase) => {
       const p = latin1Bytes(`]${pattern}*`);
       const t = latin1Bytes(`a${text}a`);
@@ -97,8 +97,8 @@ test('a pattern matches exactly what its tokens can consume', () => {
   );
 });
 
-test('a text that is escaped byte by byte matches only itself', () => {
-  fc.assert(
+test('a text that is escaped byte by byte matches only itself', async () => {
+  await fc.assert(
     fc.property(plainText, plainText, (text, other) => {
       const p = latin1Bytes([...text].map((c) => `\\${c}`).join(''));
       const t = latin1Bytes(other);

@@ -56,9 +56,9 @@ test('HalfSipHash-1-3 gives the vectors that Linux tests with', () => {
   }
 });
 
-test('any range under any key hashes as in the reference model', () => {
+test('any range under any key hashes as in the reference model', async () => {
   const int32 = fc.integer();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), int32, int32, (bytes, key0, key1) => {
       const around = new Uint8Array(bytes.length + 2).fill(0xee);
       around.set(bytes, 1);

@@ -128,9 +128,9 @@ test('printing trims zeros, and a value too small to show is zero', () => {
   for (const [text, expected] of rows) assert.equal(formatLongDouble(known(text)), expected, text);
 });
 
-test('a decimal becomes the nearest value of the format', () => {
+test('a decimal becomes the nearest value of the format', async () => {
   const digits = fc.bigInt({ min: 1n, max: 10n ** 40n });
-  fc.assert(
+  await fc.assert(
     fc.property(digits, fc.integer({ min: -4950, max: 4890 }), (whole, power) => {
       const value = known(`${whole}e${power}`);
       const scale = 10n ** BigInt(Math.abs(power));
@@ -140,11 +140,11 @@ test('a decimal becomes the nearest value of the format', () => {
   );
 });
 
-test('a sum is the exact sum, rounded once', () => {
+test('a sum is the exact sum, rounded once', async () => {
   const text = fc
     .tuple(fc.bigInt({ min: 1n, max: 10n ** 22n }), fc.integer({ min: -30, max: 10 }))
     .map(([digits, power]) => `${digits}e${power}`);
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, fc.boolean(), (a, b, isMinus) => {
       const x = known(a);
       const y = known(isMinus ? `-${b}` : b);
@@ -161,8 +161,8 @@ test('a sum is the exact sum, rounded once', () => {
   );
 });
 
-test('printing rounds to 17 places after the point', () => {
-  fc.assert(
+test('printing rounds to 17 places after the point', async () => {
+  await fc.assert(
     fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (number) => {
       const value = longDoubleOf(number);
       assert.ok(value !== undefined);
@@ -179,8 +179,8 @@ test('printing rounds to 17 places after the point', () => {
   );
 });
 
-test('every double is a long double of the same value', () => {
-  fc.assert(
+test('every double is a long double of the same value', async () => {
+  await fc.assert(
     fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (number) => {
       const value = longDoubleOf(number);
       assert.ok(value !== undefined);

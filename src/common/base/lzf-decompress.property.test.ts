@@ -45,9 +45,9 @@ test('long output is exact, and stops at the stated length', () => {
   }
 });
 
-test('valid, truncated and invalid tokens give the result of the definition', () => {
+test('valid, truncated and invalid tokens give the result of the definition', async () => {
   const cuts = fc.constantFrom(0, 0, 0, 1, 2);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyToken, { maxLength: 40 }), cuts, (tokens, cut) => {
       const whole = [...literals, ...tokens.flat()];
       // With this prefix, every offset is valid.

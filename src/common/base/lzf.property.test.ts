@@ -15,8 +15,8 @@ const anyBytes = fc
   )
   .map((pieces) => Uint8Array.from(pieces.flatMap((piece) => [...piece])));
 
-test('compression round-trips, and neither direction writes outside its range', () => {
-  fc.assert(
+test('compression round-trips, and neither direction writes outside its range', async () => {
+  await fc.assert(
     fc.property(anyBytes, fc.nat(40), (bytes, spare) => {
       const room = bytes.length + spare - 20;
       fc.pre(room >= 0);
@@ -33,14 +33,14 @@ test('compression round-trips, and neither direction writes outside its range', 
   );
 });
 
-test('earlier calls do not change the result', () => {
+test('earlier calls do not change the result', async () => {
   const room = 5000;
   const packed = (bytes: Uint8Array) => {
     const target = new Uint8Array(room);
     const end = lzfCompress(bytes, 0, bytes.length, target, 0, room);
     return Buffer.from(target.subarray(0, Math.max(end, 0))).toString('hex');
   };
-  fc.assert(
+  await fc.assert(
     fc.property(anyBytes, anyBytes, (a, b) => {
       const first = packed(a.subarray(0, 4000));
       packed(b.subarray(0, 4000));
@@ -50,8 +50,8 @@ test('earlier calls do not change the result', () => {
   );
 });
 
-test('any bytes are either refused or fill the target exactly', () => {
-  fc.assert(
+test('any bytes are either refused or fill the target exactly', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(80), (bytes, length) => {
       const target = new Uint8Array(length + 2).fill(0xee);
       lzfDecompress(bytes, 0, bytes.length, target, 1, 1 + length);

@@ -36,9 +36,9 @@ test('known hashes, from the reference implementation', () => {
   assert.equal(hashOf(latin1Bytes('foo'), 0, 3, 0xadc83b19), 16592960565925911732n);
 });
 
-test('any part of any bytes hashes as the definition says', () => {
+test('any part of any bytes hashes as the definition says', async () => {
   const seed = fc.integer({ min: 0, max: 0xffff_ffff });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(7), seed, (bytes, start, chosen) => {
       const part = bytes.slice(Math.min(start, bytes.length));
       const from = bytes.length - part.length;

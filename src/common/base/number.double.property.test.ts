@@ -37,17 +37,17 @@ function hexOf(value: number): string {
   return biased === 0 ? `${sign}0x0.${fraction}p-1022` : `${sign}0x1.${fraction}p${biased - 1023}`;
 }
 
-test('what is written reads back as the same double', () => {
-  fc.assert(
+test('what is written reads back as the same double', async () => {
+  await fc.assert(
     fc.property(anyScore, (value) => assert.equal(parse(formatDouble(value)), value)),
     { numRuns: 1000 },
   );
 });
 
-test('written digits are at most 17, and rarely more than the shortest', () => {
+test('written digits are at most 17, and rarely more than the shortest', async () => {
   const digitsIn = (text: string) =>
     text.replace(/e.*/, '').replace(/[-.]/g, '').replace(/^0+/, '');
-  fc.assert(
+  await fc.assert(
     fc.property(anyScore, (value) => {
       if (!Number.isFinite(value) || Number.isInteger(value)) return;
       const written = digitsIn(formatDouble(value)).length;
@@ -64,8 +64,8 @@ const anyExponent = fc.oneof(
   fc.tuple(fc.constantFrom('e', 'E', 'e+', 'e-'), fc.nat(400)).map(([e, n]) => `${e}${n}`),
 );
 
-test('decimals read as JavaScript reads them, which rounds correctly', () => {
-  fc.assert(
+test('decimals read as JavaScript reads them, which rounds correctly', async () => {
+  await fc.assert(
     fc.property(anySign, anyDigits, anyDigits, anyExponent, (sign, whole, fraction, exponent) => {
       const text = `${sign}${whole}.${fraction}${exponent}`;
       const value = Number(text);
@@ -77,11 +77,11 @@ test('decimals read as JavaScript reads them, which rounds correctly', () => {
   );
 });
 
-test('text of the right characters is accepted exactly when its grammar is right', () => {
+test('text of the right characters is accepted exactly when its grammar is right', async () => {
   const soup = fc.string({ unit: fc.constantFrom(...'01.eExXpPaf+-'), maxLength: 7 });
   const decimal = /^[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)(e[+-]?[0-9]+)?$/i;
   const hexadecimal = /^[+-]?0x([0-9a-f]+\.?[0-9a-f]*|\.[0-9a-f]+)(p[+-]?[0-9]+)?$/i;
-  fc.assert(
+  await fc.assert(
     fc.property(soup, (text) => {
       // Skip exponents of three or more digits. Shorter ones cannot go out of range here.
       fc.pre(!/[ep][+-]?[0-9]{3}/i.test(text));
@@ -91,8 +91,8 @@ test('text of the right characters is accepted exactly when its grammar is right
   );
 });
 
-test('hex notation is exact', () => {
-  fc.assert(
+test('hex notation is exact', async () => {
+  await fc.assert(
     fc.property(anyDouble, (value) => {
       if (Number.isFinite(value)) assert.equal(parse(hexOf(value)), value);
     }),
@@ -100,9 +100,9 @@ test('hex notation is exact', () => {
   );
 });
 
-test('longer hex notation is rounded to the nearest, ties to even', () => {
+test('longer hex notation is rounded to the nearest, ties to even', async () => {
   const mantissa = fc.bigInt({ min: 1n, max: 2n ** 220n });
-  fc.assert(
+  await fc.assert(
     fc.property(mantissa, fc.integer({ min: -700, max: 700 }), (digits, power) => {
       assert.equal(parse(`0x${digits.toString(16)}p${power}`), Number(digits) * 2 ** power);
     }),

@@ -54,16 +54,16 @@ function checkReaders(text: string): void {
   assert.equal(parseSafeInteger(bytes, 1, end), safe);
 }
 
-test('readers agree with BigInt on integers of all lengths', () => {
-  fc.assert(fc.property(anyBigint, (value) => checkReaders(value.toString())));
+test('readers agree with BigInt on integers of all lengths', async () => {
+  await fc.assert(fc.property(anyBigint, (value) => checkReaders(value.toString())));
 });
 
-test('readers agree with the definition on text that looks like integers', () => {
-  fc.assert(fc.property(integerLike, checkReaders), { numRuns: 500 });
+test('readers agree with the definition on text that looks like integers', async () => {
+  await fc.assert(fc.property(integerLike, checkReaders), { numRuns: 500 });
 });
 
-test('a safe integer is written as its decimal text, and nothing around it is touched', () => {
-  fc.assert(
+test('a safe integer is written as its decimal text, and nothing around it is touched', async () => {
+  await fc.assert(
     fc.property(anySafe, (value) => {
       const target = new Uint8Array(integerBytesMax + 2).fill(0xee);
       const end = writeInteger(value, target, 1);
@@ -75,8 +75,8 @@ test('a safe integer is written as its decimal text, and nothing around it is to
   );
 });
 
-test('an int64 round-trips through its halves', () => {
-  fc.assert(
+test('an int64 round-trips through its halves', async () => {
+  await fc.assert(
     fc.property(anyInt64, (value) => {
       const lo = loOfBigint(value);
       const hi = hiOfBigint(value);
@@ -93,8 +93,8 @@ test('an int64 round-trips through its halves', () => {
   );
 });
 
-test('halves of a safe integer are those of the same BigInt', () => {
-  fc.assert(
+test('halves of a safe integer are those of the same BigInt', async () => {
+  await fc.assert(
     fc.property(anySafe, (value) => {
       assert.equal(loOf(value), loOfBigint(BigInt(value)));
       assert.equal(hiOf(value), hiOfBigint(BigInt(value)));

@@ -23,7 +23,7 @@ test('the numbers of a seed never change', () => {
   assert.deepEqual(drawn, [3069617280, 4243262970, 4051348656, 1171415678]);
 });
 
-test('the steps are those of sfc32', () => {
+test('the steps are those of sfc32', async () => {
   const mask = 0xffff_ffffn;
   const scramble = (value: bigint) => {
     let mixed = value & mask;
@@ -31,7 +31,7 @@ test('the steps are those of sfc32', () => {
     mixed = ((mixed ^ (mixed >> 13n)) * 0xc2b2ae35n) & mask;
     return mixed ^ (mixed >> 16n);
   };
-  fc.assert(
+  await fc.assert(
     fc.property(anySeed, (seed) => {
       const low = BigInt.asUintN(32, BigInt(seed));
       const high = BigInt.asUintN(32, BigInt(seed) >> 32n);
@@ -49,12 +49,12 @@ test('the steps are those of sfc32', () => {
   );
 });
 
-test('below stays below its bound, for small and for wide bounds', () => {
+test('below stays below its bound, for small and for wide bounds', async () => {
   const bound = fc.oneof(
     fc.integer({ min: 1, max: 100 }),
     fc.integer({ min: 1, max: 2 ** 53 - 1 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anySeed, bound, (seed, n) => {
       const random = new Prng(seed);
       for (let i = 0; i < 20; i++) {
@@ -84,8 +84,8 @@ test('floats lie in [0, 1) and fill it', () => {
   assert.ok(Math.abs(sum / 10_000 - 0.5) < 0.015);
 });
 
-test('the same seed repeats, near seeds differ', () => {
-  fc.assert(
+test('the same seed repeats, near seeds differ', async () => {
+  await fc.assert(
     fc.property(anySeed, (seed) => {
       const draws = (s: number) => {
         const random = new Prng(s);

@@ -13,8 +13,8 @@ const anyLength = fc.oneof(
   fc.constantFrom(255, 256, 32_767, 32_768, 32_769, 65_536, 65_537, 70_001),
 );
 
-test('moving within shared memory leaves what copyWithin leaves', () => {
-  fc.assert(
+test('moving within shared memory leaves what copyWithin leaves', async () => {
+  await fc.assert(
     fc.property(
       anyLength,
       fc.nat(70_000),
@@ -31,9 +31,9 @@ test('moving within shared memory leaves what copyWithin leaves', () => {
   );
 });
 
-test('copying between shared and private memory leaves what a loop leaves', () => {
+test('copying between shared and private memory leaves what a loop leaves', async () => {
   const anyPair = fc.constantFrom([shared, privates], [privates, shared]);
-  fc.assert(
+  await fc.assert(
     fc.property(anyPair, anyLength, fc.nat(100), fc.nat(100), ([source, target], length, a, b) => {
       source.set(pattern);
       target.fill(1);

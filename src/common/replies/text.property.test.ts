@@ -10,8 +10,10 @@ const bytes = fc.uint8Array({ maxLength: 30 }).map((part) => Buffer.from(part).t
 const text = fc.string({ unit: 'binary', maxLength: 20 }).map(byteText);
 const anything = fc.oneof(bytes, text);
 
-test('an unchanged value round-trips through the editor byte for byte', () => {
-  fc.assert(fc.property(anything, (value) => assert.equal(bytesOfDraft(draftOf(value)), value)));
+test('an unchanged value round-trips through the editor byte for byte', async () => {
+  await fc.assert(
+    fc.property(anything, (value) => assert.equal(bytesOfDraft(draftOf(value)), value)),
+  );
 });
 
 test('a field may contain escaped quotes, and an incomplete escape is invalid', () => {
@@ -19,8 +21,8 @@ test('a field may contain escaped quotes, and an incomplete escape is invalid', 
   assert.equal(bytesOfDraft({ isEscaped: true, text: 'a\\' }), undefined);
 });
 
-test('displayed text has no control or bidirectional override characters', () => {
-  fc.assert(
+test('displayed text has no control or bidirectional override characters', async () => {
+  await fc.assert(
     fc.property(anything, (value) => {
       for (const piece of piecesOf(value)) {
         assert.doesNotMatch(piece.text, /\p{Cc}|[\u200e\u200f\u202a-\u202e\u2066-\u2069]/u);
@@ -38,9 +40,11 @@ test('a string truncated within a character is still text', () => {
   ]);
 });
 
-test('a copied command is the same command at the prompt', () => {
+test('a copied command is the same command at the prompt', async () => {
   const words = fc.array(anything, { minLength: 1, maxLength: 5 });
-  fc.assert(fc.property(words, (args) => assert.deepEqual(splitWords(promptCommand(args)), args)));
+  await fc.assert(
+    fc.property(words, (args) => assert.deepEqual(splitWords(promptCommand(args)), args)),
+  );
 });
 
 const withShell = { skip: process.platform === 'win32' && 'needs a POSIX shell' };

@@ -26,9 +26,9 @@ test('a buffer returned while still being read is reused later, unless it was lo
   assert.notEqual(buffers.takeSmall(), lost);
 });
 
-test("a buffer's view has the requested length, whatever was requested before", () => {
+test("a buffer's view has the requested length, whatever was requested before", async () => {
   const ends = fc.array(fc.oneof(fc.nat(600), fc.constantFrom(5, 72, 517)), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(ends, (all) => {
       const buffer = new ReplyBuffer(600);
       for (const end of all) {

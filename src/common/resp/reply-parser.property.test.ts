@@ -125,8 +125,8 @@ function parsed(input: Uint8Array, cuts: readonly number[]): (Reply | Broken)[] 
   return replies;
 }
 
-test('replies round-trip, however they are split', () => {
-  fc.assert(
+test('replies round-trip, however they are split', async () => {
+  await fc.assert(
     fc.property(
       fc.array(reply, { minLength: 1, maxLength: 4 }),
       fc.array(fc.nat()),
@@ -142,7 +142,7 @@ test('replies round-trip, however they are split', () => {
   );
 });
 
-test('junk gives the same result however it is split, and never throws', () => {
+test('junk gives the same result however it is split, and never throws', async () => {
   const token = fc.constantFrom(
     '+',
     '-',
@@ -174,7 +174,7 @@ test('junk gives the same result however it is split, and never throws', () => {
     '1\r\n',
     '\0',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(token, { minLength: 1, maxLength: 30 }),
       fc.array(fc.nat()),

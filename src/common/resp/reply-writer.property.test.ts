@@ -122,8 +122,8 @@ class Twins {
   }
 }
 
-test('the writer sends exactly what string concatenation would give', () => {
-  fc.assert(
+test('the writer sends exactly what string concatenation would give', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
       const twins = new Twins();
       for (const one of steps) twins.apply(one);

@@ -39,8 +39,8 @@ function parsed(bytes: Uint8Array, cuts: readonly number[]): { words: string[][]
   return { words, error: '' };
 }
 
-test('requests round-trip, however they are split', () => {
-  fc.assert(
+test('requests round-trip, however they are split', async () => {
+  await fc.assert(
     fc.property(
       fc.array(request, { minLength: 1, maxLength: 5 }),
       fc.array(fc.nat()),
@@ -53,7 +53,7 @@ test('requests round-trip, however they are split', () => {
   );
 });
 
-test('junk gives the same result however it is split', () => {
+test('junk gives the same result however it is split', async () => {
   const token = fc.constantFrom(
     '*1\r\n',
     '*2\r\n',
@@ -73,7 +73,7 @@ test('junk gives the same result however it is split', () => {
       maxLength: 20,
     },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(junk, fc.array(fc.nat()), (pieces, cuts) => {
       const bytes = latin1Bytes(pieces.join(''));
       assert.deepEqual(parsed(bytes, cuts), parsed(bytes, []));

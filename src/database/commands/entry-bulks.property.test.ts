@@ -32,9 +32,9 @@ function writerWith(pendingBytes: number): ReplyWriter {
   return reply;
 }
 
-test('bulk replies match per-entry replies, from any start and with any free space', () => {
+test('bulk replies match per-entry replies, from any start and with any free space', async () => {
   const texts = fc.array(anyText, { minLength: manyEntries, maxLength: 300, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.nat(40), fc.nat(60_000), (all, skipped, pendingBytes) => {
       const ref = listpackOf(all);
       const count = all.length - Math.min(skipped, all.length - manyEntries);

@@ -10,7 +10,7 @@ const length = fc.oneof(
   { weight: 1, arbitrary: fc.nat(1_200_000) },
 );
 
-test('a queue returns each command as it was pushed, across blocks of every size', () => {
+test('a queue returns each command as it was pushed, across blocks of every size', async () => {
   const property = fc.property(fc.array(fc.array(length, { minLength: 1 })), (commands) => {
     const [queue, neighbor] = [new CommandQueue(), new CommandQueue()];
     const model = commands.map((lengths, id) => {
@@ -28,10 +28,10 @@ test('a queue returns each command as it was pushed, across blocks of every size
       assert.deepEqual([command.id, count, found], [id, words.length, words]);
     }
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });
 
-test('queues that are filled and released in any order keep their commands', () => {
+test('queues that are filled and released in any order keep their commands', async () => {
   const step = fc.tuple(fc.nat(2), fc.option(fc.oneof(fc.nat(200), fc.nat(9000)), { freq: 4 }));
   const property = fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
     const open = new Map<number, { queue: CommandQueue; words: Uint8Array[] }>();
@@ -52,7 +52,7 @@ test('queues that are filled and released in any order keep their commands', () 
       open.delete(client);
     }
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
 test('transactions that run one after another use the same memory', () => {

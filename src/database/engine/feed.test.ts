@@ -61,11 +61,11 @@ test('a command is written as a request, after a SELECT if the database changes'
   );
 });
 
-test('a request is written in canonical form, whatever separated its arguments', () => {
+test('a request is written in canonical form, whatever separated its arguments', async () => {
   const parser = new RequestParser({ maxBulkBytes: 1000 });
   const lengths = fc.array(fc.nat(120), { minLength: 1, maxLength: 12 });
   const change = fc.option(fc.tuple(fc.nat(), fc.constantFrom(...'\r\n $*019x')));
-  fc.assert(
+  await fc.assert(
     fc.property(lengths, change, fc.nat(9), (given, changed, before) => {
       const bytes = latin1Bytes(
         '$'.repeat(before) + request(...given.map((length, i) => `${i % 10}`.repeat(length))),

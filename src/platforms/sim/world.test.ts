@@ -107,8 +107,8 @@ test('a scheduled break lets exactly its number of bytes through, even at the en
   }
 });
 
-test('bytes stay in order across any partitions', () => {
-  fc.assert(
+test('bytes stay in order across any partitions', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(),
       fc.array(fc.constantFrom('cut', 'heal', 'send', 'wait')),

@@ -7,7 +7,7 @@ import { requestOf, TestServer } from '../testing.ts';
 const everyByteAlone = 1;
 
 describe('requests', () => {
-  test('run the same however their bytes arrive', () => {
+  test('run the same however their bytes arrive', async () => {
     const requests = [
       requestOf('SET', 'k', 'x'.repeat(300)),
       'PING\r\n',
@@ -26,7 +26,7 @@ describe('requests', () => {
     const expected = whole.heard();
     assert.match(expected, /^\+OK\r\n\+PONG\r\n\$300\r\n/);
     assert.match(expected, /-EXECABORT .*\r\n\$3\r\nend\r\n$/);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 400 }), { maxLength: 12 }), (cuts) => {
         const client = new TestServer().connect();
         let at = 0;

@@ -53,8 +53,8 @@ function receivedBy(
   return talkers.map((blockingClient) => `${blockingClient.heard()} ${blockingClient.isOpen}`);
 }
 
-test('clients get the same replies whether their requests arrive in one turn or many', () => {
-  fc.assert(
+test('clients get the same replies whether their requests arrive in one turn or many', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 90 }), (steps) => {
       assert.deepEqual(receivedBy(steps, true), receivedBy(steps, false));
     }),

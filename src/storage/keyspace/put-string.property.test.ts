@@ -46,8 +46,8 @@ function holding(keyspace: Keyspace, name: string): Held | undefined {
   return { value: latin1(element.bytes, element.start, element.end), expiryMs };
 }
 
-test("a string replaces the key's whole old value, and replacing it leaks nothing", () => {
-  fc.assert(
+test("a string replaces the key's whole old value, and replacing it leaks nothing", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const keyspace = started();
       const { arena, databases, records } = keyspace;

@@ -78,8 +78,8 @@ class Heap {
   }
 }
 
-test('blocks keep their bytes, and used bytes equal the sum of their sizes', () => {
-  fc.assert(
+test('blocks keep their bytes, and used bytes equal the sum of their sizes', async () => {
+  await fc.assert(
     fc.property(history, (steps) => {
       const heap = new Heap(new Arena());
       heap.run(steps);
@@ -94,8 +94,8 @@ test('blocks keep their bytes, and used bytes equal the sum of their sizes', () 
   );
 });
 
-test('a poisoned arena reports no misuse after valid operations', () => {
-  fc.assert(
+test('a poisoned arena reports no misuse after valid operations', async () => {
+  await fc.assert(
     fc.property(history, (steps) => {
       const arena = new PoisonedArena();
       const heap = new Heap(arena);
@@ -107,8 +107,8 @@ test('a poisoned arena reports no misuse after valid operations', () => {
   );
 });
 
-test('a copy has every block at the same reference, and is independent', () => {
-  fc.assert(
+test('a copy has every block at the same reference, and is independent', async () => {
+  await fc.assert(
     fc.property(history, history, history, (steps, other, more) => {
       const spares = new SpareChunks(Number.POSITIVE_INFINITY);
       const original = new Heap(new Arena());
@@ -201,8 +201,8 @@ test('unused memory is retained, and released by halves or all at once', () => {
   assert.equal(chunks(), 1);
 });
 
-test('free pages between blocks are released, and blocks keep their bytes and references', () => {
-  fc.assert(
+test('free pages between blocks are released, and blocks keep their bytes and references', async () => {
+  await fc.assert(
     fc.property(history, (steps) => {
       const arena = new PoisonedArena();
       const heap = new Heap(arena);
@@ -240,8 +240,8 @@ test('memory that stays unused is released automatically, and used memory is kep
   assert.equal(arena.droppedBytes, 0);
 });
 
-slowTest('a chunk is renewed in slices while blocks are allocated and freed', () => {
-  fc.assert(
+slowTest('a chunk is renewed in slices while blocks are allocated and freed', async () => {
+  await fc.assert(
     fc.property(history, fc.boolean(), (steps, hasSnapshot) => {
       const arena = new PoisonedArena();
       const copies = new PageCopies(arena);

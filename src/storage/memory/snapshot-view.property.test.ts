@@ -89,8 +89,8 @@ function check(view: SnapshotView, block: Sized, random: Prng): void {
   assert.equal(view.u8(ref, at), expected[at]);
 }
 
-test('a snapshot reads the state at its start, despite later writes, frees and allocations', () => {
-  fc.assert(
+test('a snapshot reads the state at its start, despite later writes, frees and allocations', async () => {
+  await fc.assert(
     fc.property(history, history, fc.nat(), (before, after, seed) => {
       const heap = new Heap();
       const random = new Prng(seed);
@@ -112,8 +112,8 @@ test('a snapshot reads the state at its start, despite later writes, frees and a
   );
 });
 
-test('consecutive snapshots reuse the same areas, and keep the blocks that were not passed', () => {
-  fc.assert(
+test('consecutive snapshots reuse the same areas, and keep the blocks that were not passed', async () => {
+  await fc.assert(
     fc.property(fc.array(history, { minLength: 2, maxLength: 5 }), fc.nat(), (histories, seed) => {
       const heap = new Heap();
       const copies = new PageCopies(heap.arena);

@@ -92,8 +92,8 @@ function play(ref: number, texts: string[], { kind, index, some, text }: Step): 
   return floating.removeLast(ref);
 }
 
-test('wherever it is in its block, a listpack has the bytes of its elements', () => {
-  fc.assert(
+test('wherever it is in its block, a listpack has the bytes of its elements', async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 150, size: 'max' }), (steps) => {
       const texts: string[] = [];
       let ref = listpacks.create(0);

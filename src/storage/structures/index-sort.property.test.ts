@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { fc } from '../../common/base/fast-check.conformance.ts';
 import { bytesKey, sortedByKeys, sortedIndexes } from './index-sort.ts';
 
-test('the wanted indexes are those of a full stable sort', () => {
+test('the wanted indexes are those of a full stable sort', async () => {
   const numbers = fc.array(fc.nat(20), { maxLength: 100, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, fc.nat(100), (items, wanted) => {
       const compare = (a: number, b: number): number => items[a] - items[b];
       assert.deepEqual(
@@ -16,7 +16,7 @@ test('the wanted indexes are those of a full stable sort', () => {
   );
 });
 
-test('sorting by keys gives the stable order of scores and then strings', () => {
+test('sorting by keys gives the stable order of scores and then strings', async () => {
   const item = fc.record({
     score: fc.constantFrom(Number.NEGATIVE_INFINITY, -0, 0, 1.5, Number.POSITIVE_INFINITY),
     suffix: fc.array(fc.constantFrom(0, 1, 255), { maxLength: 8 }),
@@ -24,7 +24,7 @@ test('sorting by keys gives the stable order of scores and then strings', () => 
   const anyItems = fc.array(item, { maxLength: 200, size: 'max' });
   const anySign = fc.constantFrom(1, -1);
   const anyWanted = fc.oneof(fc.nat(3), fc.nat(300));
-  fc.assert(
+  await fc.assert(
     fc.property(anyItems, fc.nat(100), anyWanted, anySign, (items, shared, wanted, sign) => {
       const strings = items.map(({ suffix }) => Buffer.from([...Buffer.alloc(shared), ...suffix]));
       const compare = (a: number, b: number): number =>

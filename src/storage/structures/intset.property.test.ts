@@ -63,8 +63,8 @@ function encode(members: Iterable<bigint>, bytes: number): string {
 
 const anyStep = fc.record({ adds: fc.nat(2), wide: fc.boolean(), value: anyMember });
 
-test('any additions and removals give the same sorted set as the model', () => {
-  fc.assert(
+test('any additions and removals give the same sorted set as the model', async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 60 }), (steps) => {
       const members = new Set<bigint>();
       let widest = 2;
@@ -95,8 +95,8 @@ test('any additions and removals give the same sorted set as the model', () => {
   );
 });
 
-test('every member is found, and read as number, as halves and as text', () => {
-  fc.assert(
+test('every member is found, and read as number, as halves and as text', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(anyMember, { minLength: 1 }), anyMember, (values, other) => {
       const members = new Set(values);
       const bytes = latin1Bytes(encode(members, Math.max(...values.map(widthOf))));

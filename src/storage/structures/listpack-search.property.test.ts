@@ -37,8 +37,8 @@ function searchBoth(texts: readonly string[], wanted: string, from: number, most
   arena.free(ref);
 }
 
-test('a search finds the first element that is equal, in either direction', () => {
-  fc.assert(
+test('a search finds the first element that is equal, in either direction', async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyText, { minLength: 1, maxLength: 12 }),
       anyText,

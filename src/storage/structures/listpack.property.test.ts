@@ -178,8 +178,8 @@ class Pair {
   }
 }
 
-test('any edits give the bytes that an encoder writes from scratch', () => {
-  fc.assert(
+test('any edits give the bytes that an encoder writes from scratch', async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 40 }), (steps) => {
       const pair = new Pair();
       for (const step of steps) pair.run(step);
@@ -201,8 +201,8 @@ function readText(ref: number, at: number): string {
   return latin1(element.bytes, element.start, element.end);
 }
 
-test('walking forwards, backwards and seeking find every element and its value', () => {
-  fc.assert(
+test('walking forwards, backwards and seeking find every element and its value', async () => {
+  await fc.assert(
     fc.property(fc.array(anyText, { maxLength: 20 }), (texts) => {
       const ref = adopted(texts);
       const size = texts.length;
@@ -238,9 +238,9 @@ test('walking forwards, backwards and seeking find every element and its value',
   );
 });
 
-test('find returns the first equal element among the positions that it checks', () => {
+test('find returns the first equal element among the positions that it checks', async () => {
   const few = fc.oneof(fc.constantFrom('a', 'b', '', '1', '-1', '300', '9000000000'), anyText);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(few, { maxLength: 12 }), few, fc.nat(2), (texts, wanted, skip) => {
       const ref = adopted(texts);
       const bytes = latin1Bytes(`<${wanted}>`);
@@ -253,9 +253,9 @@ test('find returns the first equal element among the positions that it checks', 
   );
 });
 
-test('a listpack with one byte changed is rejected, or is another valid listpack', () => {
+test('a listpack with one byte changed is rejected, or is another valid listpack', async () => {
   const anyTexts = fc.array(anyText, { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(anyTexts, fc.nat(), fc.integer({ min: 1, max: 255 }), (texts, where, change) => {
       const bytes = listpackBytes(texts);
       bytes[where % bytes.length] ^= change;
@@ -273,8 +273,8 @@ test('a listpack with one byte changed is rejected, or is another valid listpack
   assertNoLeak(arena);
 });
 
-test('an entry has its predicted length', () => {
-  fc.assert(
+test('an entry has its predicted length', async () => {
+  await fc.assert(
     fc.property(anyText, (text) => {
       const bytes = latin1Bytes(text);
       assert.equal(listpacks.entryBytesFor(bytes, 0, bytes.length), encodeEntry(text).length);
@@ -282,8 +282,8 @@ test('an entry has its predicted length', () => {
   );
 });
 
-test('a listpack sized for its first entries does not move, and is not too large', () => {
-  fc.assert(
+test('a listpack sized for its first entries does not move, and is not too large', async () => {
+  await fc.assert(
     fc.property(fc.array(anyText, { maxLength: 20 }), (texts) => {
       const bytes = latin1Bytes(texts.join(''));
       const bounds = new Int32Array(2 * texts.length);

@@ -191,8 +191,8 @@ const action = fc.oneof(
   { weight: 1, arbitrary: fc.tuple(fc.constant('range'), fc.nat(1000), fc.nat(60)) },
 );
 
-test('a tree of tiny nodes agrees with a sorted array after every change', () => {
-  fc.assert(
+test('a tree of tiny nodes agrees with a sorted array after every change', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 150, size: 'max' }), (actions) => {
       const twin = new Twin(smallLimits);
       for (const [name, a, b] of actions) {

@@ -211,10 +211,10 @@ function checkHistory(steps: readonly Step[], fill: number): void {
   assertNoLeak(arena);
 }
 
-test('any operations match the model when nodes are limited by elements', () => {
+test('any operations match the model when nodes are limited by elements', async () => {
   const anyFill = fc.constantFrom(0, 1, 2, 3, 5);
   const anySteps = fc.array(anyStep, { maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(anySteps, anyFill, fc.constantFrom(0, 5), (steps, fill, threshold) => {
       quicklists.setPackedThreshold(threshold);
       checkHistory(steps, fill);
@@ -223,14 +223,14 @@ test('any operations match the model when nodes are limited by elements', () => 
   );
 });
 
-test('any operations match the model when nodes are limited by bytes', () => {
+test('any operations match the model when nodes are limited by bytes', async () => {
   const long = fc.record({
     kind: fc.nat(11),
     where: fc.nat(1000),
     some: fc.nat(6),
     text: fc.integer({ min: 0, max: 2000 }).map((length) => 'l'.repeat(length)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(long, { maxLength: 40 }), fc.constantFrom(0, 1500), (steps, threshold) => {
       quicklists.setPackedThreshold(threshold);
       checkHistory(steps, -1);

@@ -76,12 +76,12 @@ for (const [name, hash, many] of [
   ['spread', spread, 6000],
   ['crowded', crowded, 40],
 ] as const) {
-  test(`a table with ${name} hashes holds what a Map holds, through growth and shrinking`, () => {
+  test(`a table with ${name} hashes holds what a Map holds, through growth and shrinking`, async () => {
     const history = fc.array(
       fc.record({ from: fc.nat(many), length: fc.nat(many / 2), add: fc.boolean() }),
       { minLength: 1, maxLength: 12 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(history, (steps) => {
         const twin = new Twin(hash);
         for (const { from, length, add } of steps) {
@@ -130,9 +130,9 @@ slowTest('a table that has lost most of its records is at least a quarter full',
   twin.end();
 });
 
-test('a scan returns every record present throughout, despite concurrent changes', () => {
+test('a scan returns every record present throughout, despite concurrent changes', async () => {
   const change = fc.record({ from: fc.nat(20_000), length: fc.nat(4000), add: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(3000), fc.array(change, { maxLength: 20 }), (staying, changes) => {
       const twin = new Twin(spread);
       for (let k = 0; k < staying; k++) twin.add(String(k));
@@ -243,8 +243,8 @@ slowTest('a table of several segments is more than half full while it grows', ()
   twin.end();
 });
 
-test('reserving, trimming and copying keep every record and leak nothing', () => {
-  fc.assert(
+test('reserving, trimming and copying keep every record and leak nothing', async () => {
+  await fc.assert(
     fc.property(fc.nat(1500), fc.nat(20_000), fc.nat(1500), (before, reserved, after) => {
       const twin = new Twin(spread);
       const { root, tables } = twin;

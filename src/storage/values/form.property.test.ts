@@ -172,9 +172,9 @@ function take(world: World, action: Step): void {
   }
 }
 
-slowTest('hashes with the same fields behave like Maps, and leak nothing', () => {
+slowTest('hashes with the same fields behave like Maps, and leak nothing', async () => {
   let formed = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 150 }), fc.nat(1), (steps, isLong) => {
       const world = new World(isLong === 1 ? 128 : 6);
       const { arena, hashes, twins, values } = world;
@@ -215,14 +215,14 @@ test('the names of a form are stored once, and counted in equal shares', () => {
   assert.equal(world.arena.usedBytes, world.bytesBefore);
 });
 
-test('a loaded listpack takes the latest form exactly if it has the first names of that form', () => {
+test('a loaded listpack takes the latest form exactly if it has the first names of that form', async () => {
   const names = ['identifier', '7', 'created-at', 'x'];
   const world = new World(128);
   const { arena, hashes, values } = world;
   for (let i = 0; i < 5; i++) world.create(names.map((name) => [name, 'v']));
   const anyValue = fc.oneof(fc.string(), fc.integer().map(String), fc.constant('long'.repeat(40)));
   const anyValues = fc.array(anyValue, { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(anyValues, fc.nat(7), fc.nat(10), (texts, changed, at) => {
       const pairs = texts.map((text, i): [string, string] => {
         const name = names[i] ?? 'surplus';

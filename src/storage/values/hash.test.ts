@@ -128,8 +128,8 @@ const encodingsOfLimits: readonly (readonly [string, Limits])[] = [
 ];
 
 for (const [name, limits] of encodingsOfLimits) {
-  test(`${name} holds what a Map holds`, () => {
-    fc.assert(
+  test(`${name} holds what a Map holds`, async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), fc.nat(40), (steps, items) => {
         const hash = new TestHash(limits);
         const twin = new Map<string, string>();

@@ -40,9 +40,9 @@ function filled(sparseBytesMax: number, registers: readonly (readonly [number, n
 }
 
 describe('HyperLogLog values', () => {
-  test('keep the highest value of each register, sparse and dense', () => {
+  test('keep the highest value of each register, sparse and dense', async () => {
     const limit = fc.constantFrom(0, 30, 100, 3000);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(register, { maxLength: 150 }), limit, (registers, sparseBytesMax) => {
         const { editor, twin } = filled(sparseBytesMax, registers);
         assert.deepEqual(registersOf(editor), twin);
@@ -58,8 +58,8 @@ describe('HyperLogLog values', () => {
     );
   });
 
-  test('that set many registers at once have the same runs as one by one', () => {
-    fc.assert(
+  test('that set many registers at once have the same runs as one by one', async () => {
+    await fc.assert(
       fc.property(
         fc.array(register, { maxLength: 80 }),
         fc.array(register, { maxLength: 80 }),

@@ -192,8 +192,8 @@ function assertEncoding(ref: number, fill: number): void {
   assert.ok(isLarge || listLength(arena, ref) > Math.floor(nodeElementsMax(fill) / 2));
 }
 
-test('a list behaves like an array in both encodings, and leaks nothing', () => {
-  fc.assert(
+test('a list behaves like an array in both encodings, and leaks nothing', async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom(-2, -1, 1, 3, 16),
       fc.array(anyStep, { maxLength: 200, size: 'max' }),

@@ -168,8 +168,8 @@ const kinds = [
 ] as const;
 
 for (const [name, limits, encoding, members] of kinds) {
-  test(`${name} holds what a Set holds`, () => {
-    fc.assert(
+  test(`${name} holds what a Set holds`, async () => {
+    await fc.assert(
       fc.property(stepsOf(members), fc.nat(40), (steps, items) => {
         const sets = new TestSets(limits, encoding);
         const twin = new Set<string>();

@@ -28,9 +28,9 @@ function created(zones: readonly string[], replicas: number): string[] {
   });
 }
 
-test('create gives equal zones equal shares, and puts the nodes of a shard in different zones', () => {
+test('create gives equal zones equal shares, and puts the nodes of a shard in different zones', async () => {
   const zones = fc.integer({ min: 3, max: 12 }).chain((count) => shuffled('abc', count));
-  fc.assert(
+  await fc.assert(
     fc.property(zones, fc.constantFrom(1, 2), (order, replicas) => {
       const shards = created(order, replicas);
       const counts = [...'abc'].map((zone) => shards.filter((one) => one[0] === zone).length);
@@ -40,9 +40,9 @@ test('create gives equal zones equal shares, and puts the nodes of a shard in di
   );
 });
 
-test('create confines a shard to one zone only if that zone has more than half of the nodes', () => {
+test('create confines a shard to one zone only if that zone has more than half of the nodes', async () => {
   const zones = fc.array(fc.constantFrom(...'aabc'), { minLength: 6, maxLength: 16 });
-  fc.assert(
+  await fc.assert(
     fc.property(zones, (all) => {
       const order = all.slice(all.length % 2);
       const most = Math.max(...[...'abc'].map((zone) => order.filter((z) => z === zone).length));
@@ -56,13 +56,13 @@ test("create divides the replicas of a zone's primaries among the other zones", 
   assert.deepEqual(created([...'aaaabbbbcccc'], 1).sort(), ['ab', 'ac', 'ba', 'bc', 'ca', 'cb']);
 });
 
-test('replicas that are added one by one, in any order, land in zones that their shards lack', () => {
+test('replicas that are added one by one, in any order, land in zones that their shards lack', async () => {
   const rounds = fc
     .integer({ min: 1, max: 5 })
     .chain((count) =>
       fc.tuple(shuffled('abc', count), shuffled('abc', count), shuffled('abc', count)),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(rounds, ([primaries, ...replicaRounds]) => {
       const shards = primaries.map((zone, i) => ({
         primary: nodeIn(zone, i),

@@ -15,8 +15,8 @@ function rest(backlog: Backlog, from: number): number[] {
   return bytes;
 }
 
-test('reading from a retained offset returns the bytes appended there', () => {
-  fc.assert(
+test('reading from a retained offset returns the bytes appended there', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ length: fc.nat(30_000), lag: fc.nat(60_000) }), { maxLength: 12 }),
       fc.nat(1_000_000),

@@ -35,8 +35,8 @@ const lengths = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom(131_071, 131_072, 131_073, 300_000) },
 );
 
-test('the output decompresses to the input, is repeatable, and keeps to its limit', () => {
-  fc.assert(
+test('the output decompresses to the input, is repeatable, and keeps to its limit', async () => {
+  await fc.assert(
     fc.property(lengths, fc.nat(), (length, seed) => {
       const bytes = mixed(length, seed);
       const output = packed(bytes);

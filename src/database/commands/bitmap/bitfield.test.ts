@@ -138,7 +138,7 @@ function fitted(
   return isSigned ? -span / 2n : 0n;
 }
 
-test('fields of every width, at any bit, count like integers of that width', () => {
+test('fields of every width, at any bit, count like integers of that width', async () => {
   const near = fc
     .tuple(fc.nat(63), fc.bigInt(-3n, 3n), fc.boolean())
     .map(([power, by, isNegative]) => (isNegative ? -1n : 1n) * (1n << BigInt(power)) + by)
@@ -151,7 +151,7 @@ test('fields of every width, at any bit, count like integers of that width', () 
     increment: near,
   });
   const { run } = testEngine(families);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
       const twin = new Twin(200);
       run('SET', 'k', '');

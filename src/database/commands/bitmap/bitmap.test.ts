@@ -131,11 +131,11 @@ describe('BITCOUNT', () => {
     }
   });
 
-  test('any part has as many ones as its bits', () => {
+  test('any part has as many ones as its bits', async () => {
     const index = fc.integer({ min: -90, max: 90 });
     const value = fc.string({ unit: fc.constantFrom('\0', '\xff', 'a', '\x81'), maxLength: 10 });
     const { run } = started();
-    fc.assert(
+    await fc.assert(
       fc.property(value, index, index, (text, first, last) => {
         run('SET', 'k', text);
         const bits = bitText(text);
@@ -191,11 +191,11 @@ describe('BITPOS', () => {
     assert.deepEqual(run('BITPOS', 'k', 1, 0, 0, 'BIT', 'more'), syntax);
   });
 
-  test('in any range it agrees with a linear search', () => {
+  test('in any range it agrees with a linear search', async () => {
     const index = fc.integer({ min: -90, max: 90 });
     const value = fc.string({ unit: fc.constantFrom('\0', '\xff', '\x18', '\xe7'), maxLength: 10 });
     const { run } = started();
-    fc.assert(
+    await fc.assert(
       fc.property(value, index, index, fc.constantFrom(0, 1), (text, first, last, bit) => {
         run('SET', 'k', text);
         const bits = bitText(text);

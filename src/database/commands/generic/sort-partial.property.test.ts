@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { fc } from '../../../common/base/fast-check.conformance.ts';
 import { sortPartly } from './sort-partial.ts';
 
-test('the requested positions are as in a fully sorted array', () => {
+test('the requested positions are as in a fully sorted array', async () => {
   const numbers = fc.array(fc.integer({ min: 0, max: 40 }), { maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, fc.nat(200), fc.nat(200), (items, a, b) => {
       const first = Math.min(a, b, items.length);
       const end = Math.min(Math.max(a, b), items.length);

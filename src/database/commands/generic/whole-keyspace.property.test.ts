@@ -189,8 +189,8 @@ const anyStep: fc.Arbitrary<Step> = fc.record({
   seed: fc.nat(1_000_000),
 });
 
-test('after any operations a flushed keyspace holds exactly what an empty one does', () => {
-  fc.assert(
+test('after any operations a flushed keyspace holds exactly what an empty one does', async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyStep, { minLength: 1, maxLength: 300, size: 'max' }),
       fc.constantFrom(...emptying),

@@ -279,7 +279,7 @@ test('a hash becomes a table at the limits of the configuration', () => {
   assert.equal(run('OBJECT', 'ENCODING', 'i'), 'hashtable');
 });
 
-test('a deleted hash leaks no memory, after any operations', () => {
+test('a deleted hash leaks no memory, after any operations', async () => {
   const name = fc.integer({ min: 0, max: 12 }).map((n) => `f${n}`);
   const content = fc.nat({ max: 1500 }).map((length) => 'v'.repeat(length));
   const request = fc.oneof(
@@ -287,7 +287,7 @@ test('a deleted hash leaks no memory, after any operations', () => {
     fc.tuple(fc.constant('HDEL'), fc.constant('h'), name, name),
     fc.tuple(fc.constant('HINCRBYFLOAT'), fc.constant('h'), name, fc.constant('0.1')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(request, { maxLength: 60 }), fc.nat({ max: 12 }), (requests, entries) => {
       const test = engineWithTablesAbove(entries);
       test.keyspace.values.hashes.maxListpackValueBytes = 1200;

@@ -365,8 +365,8 @@ const pool = fc.oneof(
 );
 const key = fc.constantFrom('a', 'b', 'c', 'd', 'none');
 
-test('intersections, unions and differences are those of Sets, whatever the encodings', () => {
-  fc.assert(
+test('intersections, unions and differences are those of Sets, whatever the encodings', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.array(pool, { minLength: 1, maxLength: 30 }), { minLength: 4, maxLength: 4 }),
       fc.array(key, { minLength: 1, maxLength: 5 }),
@@ -395,7 +395,7 @@ test('intersections, unions and differences are those of Sets, whatever the enco
   );
 });
 
-test('deleted sets leak no memory, after any operations', () => {
+test('deleted sets leak no memory, after any operations', async () => {
   const requests = fc.array(
     fc.oneof(
       { weight: 4, arbitrary: fc.tuple(fc.constant('SADD'), key, pool, pool, pool) },
@@ -415,7 +415,7 @@ test('deleted sets leak no memory, after any operations', () => {
     { maxLength: 60 },
   );
   const limits = fc.record({ integers: fc.nat(8), entries: fc.nat(8) });
-  fc.assert(
+  await fc.assert(
     fc.property(requests, limits, (all, chosen) => {
       const test = engineWith(chosen);
       const before = test.keyspace.arena.usedBytes;

@@ -100,10 +100,10 @@ function isSubsequence(of: string, candidate: string): boolean {
   return at === candidate.length;
 }
 
-test('the reply is a longest common subsequence, and its ranges spell it', () => {
+test('the reply is a longest common subsequence, and its ranges spell it', async () => {
   const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '1'), maxLength: 24 });
   const { run } = testEngine([stringCommands]);
-  fc.assert(
+  await fc.assert(
     fc.property(word, word, (a, b) => {
       run('MSET', 'a', a, 'b', b);
       const found = run('LCS', 'a', 'b') as string;

@@ -56,13 +56,13 @@ describe('INCR, DECR, INCRBY, DECRBY', () => {
     assert.equal(run('INCR', 'k'), 42);
   });
 
-  test('sums are those of exact integers', () => {
+  test('sums are those of exact integers', async () => {
     const near = fc.constantFrom(0n, 2n ** 53n, -(2n ** 53n), 2n ** 63n - 1n, -(2n ** 63n));
     const int64 = fc
       .tuple(near, fc.bigInt(-5n, 5n))
       .map(([value, by]) => BigInt.asIntN(64, value + by));
     const { run } = testEngine([stringCommands]);
-    fc.assert(
+    await fc.assert(
       fc.property(int64, fc.array(int64, { maxLength: 8 }), (first, increments) => {
         let twin = first;
         run('SET', 'k', String(first));

@@ -108,7 +108,7 @@ describe('GETRANGE', () => {
   });
 });
 
-test('any edits give the same result as on a plain string', () => {
+test('any edits give the same result as on a plain string', async () => {
   const text = fc.oneof(
     fc.string({ unit: fc.constantFrom('a', '0', '7', '-'), maxLength: 30 }),
     fc.constant('x'.repeat(1020)),
@@ -120,7 +120,7 @@ test('any edits give the same result as on a plain string', () => {
     fc.record({ is: fc.constant('setrange' as const), text, offset }),
   );
   const { run } = testEngine([stringCommands]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(edit, { maxLength: 30 }), (edits) => {
       let twin = '';
       run('SET', 'k', twin);

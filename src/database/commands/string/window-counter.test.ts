@@ -99,13 +99,13 @@ test('replicas get the sum, and when the key expires', () => {
   ]);
 });
 
-test('sums within bounds are those of exact integers', () => {
+test('sums within bounds are those of exact integers', async () => {
   const { count, run } = counter();
   const near = fc
     .tuple(fc.constantFrom(0n, 2n ** 53n, -(2n ** 53n), BigInt(max), BigInt(min)), fc.nat(9))
     .map(([middle, by]) => middle + BigInt(by - 4))
     .filter((value) => value >= BigInt(min) && value <= BigInt(max));
-  fc.assert(
+  await fc.assert(
     fc.property(near, near, near, near, (value, step, one, other) => {
       const [least, most] = one < other ? [one, other] : [other, one];
       run('SET', 'k', String(value));

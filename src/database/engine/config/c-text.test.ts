@@ -33,14 +33,14 @@ test('memory sizes take units of 1000 and of 1024, in any case', () => {
   for (const [text, bytes] of sizes) assert.equal(parseMemory(text), bytes, text);
 });
 
-test('a formatted size is read as the same size', () => {
+test('a formatted size is read as the same size', async () => {
   const size = fc.oneof(
     fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
     fc
       .tuple(fc.bigInt({ min: 0n, max: 4096n }), fc.integer({ min: 0, max: 40 }))
       .map(([value, shift]) => value << BigInt(shift)),
   );
-  fc.assert(fc.property(size, (bytes) => parseMemory(formatMemory(bytes)) === bytes));
+  await fc.assert(fc.property(size, (bytes) => parseMemory(formatMemory(bytes)) === bytes));
   assert.equal(formatMemory(0n), '0');
   assert.equal(formatMemory(1536n * 1024n), '1536kb');
   assert.equal(formatMemory(3n * 1024n ** 3n), '3gb');

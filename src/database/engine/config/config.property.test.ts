@@ -145,8 +145,8 @@ function give(config: Config, [name, value]: readonly [DirectiveName, string]): 
   else config.decide(name, value);
 }
 
-test('every value is shown as given, except those with several spellings', () => {
-  fc.assert(
+test('every value is shown as given, except those with several spellings', async () => {
+  await fc.assert(
     fc.property(setting, (one) => {
       const config = newConfig();
       give(config, one);
@@ -158,8 +158,8 @@ test('every value is shown as given, except those with several spellings', () =>
   );
 });
 
-test('what CONFIG GET shows is accepted by CONFIG SET and changes nothing', () => {
-  fc.assert(
+test('what CONFIG GET shows is accepted by CONFIG SET and changes nothing', async () => {
+  await fc.assert(
     fc.property(settings, (all) => {
       const config = newConfig();
       for (const one of all) give(config, one);
@@ -175,7 +175,7 @@ test('what CONFIG GET shows is accepted by CONFIG SET and changes nothing', () =
   );
 });
 
-test('a rewritten file gives the same values, whatever it contained before', () => {
+test('a rewritten file gives the same values, whatever it contained before', async () => {
   const junk = fc.constantFrom(
     '# c',
     '',
@@ -186,7 +186,7 @@ test('a rewritten file gives the same values, whatever it contained before', () 
     'nosuch 1',
   );
   const old = fc.array(junk, { maxLength: 8 }).map((lines) => lines.join('\n'));
-  fc.assert(
+  await fc.assert(
     fc.property(settings, old, fc.boolean(), (all, oldText, isForcingAll) => {
       const config = newConfig();
       for (const one of all) give(config, one);

@@ -40,9 +40,9 @@ test('an unknown letter is refused', () => {
   for (const text of ['Q', 'KEb', 'K E', 'k']) assert.equal(parseNotifyFlags(text), undefined);
 });
 
-test('a mask that is written is read as the same mask', () => {
+test('a mask that is written is read as the same mask', async () => {
   const all = Object.values(notifyClasses);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.subarray(all), (bits) => {
       const mask = bits.reduce((sum, bit) => sum | bit, 0);
       assert.equal(parseNotifyFlags(formatAllNotifyFlags(mask)), mask);

@@ -25,9 +25,9 @@ const whitespace = fc.string({
   maxLength: 2,
 });
 
-test('quoted words split into the same words', () => {
+test('quoted words split into the same words', async () => {
   const line = fc.array(fc.tuple(bytes, whitespace), { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(line, (words) => {
       const text = words.map(([word, gap]) => `${gap} ${quote(word)}`).join('');
       assert.deepEqual(
@@ -38,8 +38,8 @@ test('quoted words split into the same words', () => {
   );
 });
 
-test('any line is split or refused, and the result can be quoted again', () => {
-  fc.assert(
+test('any line is split or refused, and the result can be quoted again', async () => {
+  await fc.assert(
     fc.property(bytes, (line) => {
       const words = splitArgs(line);
       if (words === undefined) return;

@@ -31,8 +31,8 @@ const name = fc.string({
   maxLength: 9,
 });
 
-test('a name is found only if it was added, in any case and at any buffer offset', () => {
-  fc.assert(
+test('a name is found only if it was added, in any case and at any buffer offset', async () => {
+  await fc.assert(
     fc.property(
       fc.array(name, { maxLength: 60 }),
       fc.array(name),

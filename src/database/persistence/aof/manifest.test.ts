@@ -120,7 +120,7 @@ test("an invalid manifest gets Redis's error message", () => {
   }
 });
 
-test('a manifest round-trips after any changes', () => {
+test('a manifest round-trips after any changes', async () => {
   const change = fc.constantFrom<(manifest: Manifest) => Manifest>(
     (manifest) => withNewBase(manifest, name, true),
     (manifest) => withNewBase(manifest, 'x y', false),
@@ -128,7 +128,7 @@ test('a manifest round-trips after any changes', () => {
     (manifest) => withRewritten(manifest, manifest.increments.length === 0 ? 0 : 1),
     withoutHistory,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 12 }), (changes) => {
       const manifest = changes.reduce((before, one) => one(before), emptyManifest);
       fc.pre(formatManifest(manifest) !== '');
@@ -139,8 +139,8 @@ test('a manifest round-trips after any changes', () => {
   );
 });
 
-test('any text is either parsed as a manifest or refused', () => {
-  fc.assert(
+test('any text is either parsed as a manifest or refused', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => {
       parseManifest(text);
     }),

@@ -40,8 +40,8 @@ function typesIn(keyspace: Keyspace): ReadonlySet<ValueType> {
   return new Set(found.map((ref) => typeOf(keyspace.arena, ref)));
 }
 
-slowTest('data round-trips in both versions and in slices of any size', () => {
-  fc.assert(
+slowTest('data round-trips in both versions and in slices of any size', async () => {
+  await fc.assert(
     fc.property(
       seeds,
       fc.constantFrom(rdbVersions.redis70, rdbVersions.redis72),

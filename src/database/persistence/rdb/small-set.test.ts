@@ -13,7 +13,7 @@ function readerOf(members: readonly string[], cut: number) {
   return { input, reader: new SmallSetReader(input), listpack: new RdbString() };
 }
 
-test('members become a listpack, and every duplicate is detected', () => {
+test('members become a listpack, and every duplicate is detected', async () => {
   const member = fc.oneof(
     fc.constantFrom('', 'a', 'b', 'member:1:x', 'member:2:x'),
     fc.string({ maxLength: 60 }),
@@ -21,7 +21,7 @@ test('members become a listpack, and every duplicate is detected', () => {
   const anyMembers = fc
     .array(member, { minLength: 1, maxLength: smallSetMax })
     .map((members) => members.map((m) => latin1(latin1Bytes(`:${m}`), 0, m.length + 1)));
-  fc.assert(
+  await fc.assert(
     fc.property(anyMembers, (members) => {
       const { input, listpack, reader } = readerOf(members, 0);
       const length = reader.read(members.length, 64, listpack);

@@ -91,8 +91,8 @@ class Twins {
   }
 }
 
-test('an array matches its model from any start index, and leaks nothing', () => {
-  fc.assert(
+test('an array matches its model from any start index, and leaks nothing', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), index, index, (steps, one, other) => {
       const twins = new Twins();
       const { arena, arrays, root } = twins;

@@ -229,8 +229,8 @@ for (const [name, maxListpackEntries] of [
   ['large', 0],
   ['growing', 6],
 ] as const) {
-  test(`a ${name} sorted set agrees with a map`, () => {
-    fc.assert(
+  test(`a ${name} sorted set agrees with a map`, async () => {
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 60, size: 'max' }), score, score, (all, a, b) => {
         const twin = new Twin(maxListpackEntries);
         for (const step of all) {
@@ -250,8 +250,8 @@ for (const [name, maxListpackEntries] of [
     );
   });
 
-  test(`ranges of members of a ${name} sorted set agree with a map`, () => {
-    fc.assert(
+  test(`ranges of members of a ${name} sorted set agree with a map`, async () => {
+    await fc.assert(
       fc.property(fc.array(member, { maxLength: 20 }), member, member, (members, min, max) => {
         const twin = new Twin(maxListpackEntries);
         for (const one of members) twin.put(3, one, 0);
@@ -318,7 +318,7 @@ test('the sign of zero is kept in a large sorted set only', () => {
   }
 });
 
-test('a sorted set sized for its first pairs does not move, and is not too large', () => {
+test('a sorted set sized for its first pairs does not move, and is not too large', async () => {
   const score = fc.oneof(fc.integer(), fc.double({ noNaN: true }), fc.maxSafeInteger());
   const pairs = fc.uniqueArray(
     fc.tuple(score, fc.string({ maxLength: 30, unit: 'binary-ascii' })),
@@ -328,7 +328,7 @@ test('a sorted set sized for its first pairs does not move, and is not too large
       selector: ([, member]) => member,
     },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(pairs, (given) => {
       const arena = new PoisonedArena();
       const host = { arena, tables: new Tables(arena), hasher: new Hasher(1, 2) };

@@ -52,8 +52,8 @@ function layoutsOf([shard, ...rest]: readonly Shard[]): Location[][] {
   return [shard.primary, ...shard.replicas].flatMap((node) => tails.map((tail) => [node, ...tail]));
 }
 
-test('no choice of primaries is better than the plan', () => {
-  fc.assert(
+test('no choice of primaries is better than the plan', async () => {
+  await fc.assert(
     fc.property(clusters(7), (shards) => {
       const best = Math.min(...layoutsOf(shards).map((layout) => scoreOf(shards, layout)));
       assert.equal(scoreOf(shards, primariesAfter(shards, planSpread(shards))), best);
@@ -61,8 +61,8 @@ test('no choice of primaries is better than the plan', () => {
   );
 });
 
-test('after an interruption, the next plan has just the remaining number of failovers', () => {
-  fc.assert(
+test('after an interruption, the next plan has just the remaining number of failovers', async () => {
+  await fc.assert(
     fc.property(clusters(40), fc.nat(), (shards, seed) => {
       const plan = planSpread(shards);
       const doneCount = seed % (plan.length + 1);
@@ -75,8 +75,8 @@ test('after an interruption, the next plan has just the remaining number of fail
   );
 });
 
-test('on the way, a zone has at most one primary more than at the start or the end', () => {
-  fc.assert(
+test('on the way, a zone has at most one primary more than at the start or the end', async () => {
+  await fc.assert(
     fc.property(clusters(40), (shards) => {
       const plan = planSpread(shards);
       const after = (steps: number) =>

@@ -58,9 +58,9 @@ const anyMessage = fc.oneof(
   }),
 );
 
-test('no sequence of messages stops a member or changes a committed entry', () => {
+test('no sequence of messages stops a member or changes a committed entry', async () => {
   const ids = fc.constantFrom('aa', 'ab', 'ba', 'bb', 'bc', 'ca', 'cb');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(ids, anyMessage, fc.nat(3)), { maxLength: 30, size: 'max' }),
       (letters) => {

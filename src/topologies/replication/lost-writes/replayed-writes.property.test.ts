@@ -13,8 +13,8 @@ const range = fc
   .map(([from, length]) => ({ from, to: from + length }));
 const replays = fc.array(fc.tuple(fc.constantFrom(first, second), fc.array(range)));
 
-test('replayed writes are recognized, also after saving and loading', () => {
-  fc.assert(
+test('replayed writes are recognized, also after saving and loading', async () => {
+  await fc.assert(
     fc.property(replays, range, (added, asked) => {
       const replayed = new ReplayedWrites();
       const plain = new Set<string>();

@@ -49,8 +49,8 @@ const step = fc.record({
   who: fc.nat(senders - 1),
 });
 
-test('every replica is sent the whole payload, however slow the others are', () => {
-  fc.assert(
+test('every replica is sent the whole payload, however slow the others are', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
       const maker = new Maker();
       const all = Array.from({ length: senders }, () => new Sender(maker.shared));

@@ -36,8 +36,8 @@ function take(text: string, cuts: readonly number[]): Taken {
 const cuts = fc.array(fc.nat(400), { maxLength: 12 });
 const data = fc.string({ unit: fc.constantFrom('m', 'x', '\r', '\n'), maxLength: 200 });
 
-test('a payload of known length ends there, and the following bytes are not consumed', () => {
-  fc.assert(
+test('a payload of known length ends there, and the following bytes are not consumed', async () => {
+  await fc.assert(
     fc.property(
       data,
       cuts,
@@ -53,8 +53,8 @@ test('a payload of known length ends there, and the following bytes are not cons
   );
 });
 
-test('a payload with an EOF mark is complete, and excludes the mark', () => {
-  fc.assert(
+test('a payload with an EOF mark is complete, and excludes the mark', async () => {
+  await fc.assert(
     fc.property(data, cuts, fc.nat(39), (text, at, length) => {
       const body = mark.slice(0, length) + text + mark.slice(0, length);
       const taken = take(`\n$EOF:${mark}\r\n${body}${mark}`, at);

@@ -76,17 +76,17 @@ test('string, geo and conditional functions compute their results', () => {
   });
 });
 
-test('contains counts overlapping occurrences of needles of any length', () => {
+test('contains counts overlapping occurrences of needles of any length', async () => {
   const word = (maxLength: number) =>
     fc.array(fc.constantFrom('aaaaaaa', 'a', 'b'), { maxLength }).map((parts) => parts.join(''));
   const property = fc.property(word(40), word(6), (text, needle) => {
     const starts = Array.from({ length: text.length + 1 }, (_, at) => text.startsWith(needle, at));
     assert.equal(run(`contains("${text}", "${needle}")`), starts.filter(Boolean).length);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
-test('times are formatted and parsed as Date does it', () => {
+test('times are formatted and parsed as Date does it', async () => {
   const property = fc.property(fc.integer({ min: 0, max: 2 ** 32 }), (seconds) => {
     const date = new Date(seconds * 1000);
     assert.equal(run(`timefmt(${seconds})`), date.toISOString().replace('.000', ''));
@@ -95,7 +95,7 @@ test('times are formatted and parsed as Date does it', () => {
       assert.equal(run(`parsetime(timefmt(${seconds}, "${pattern}"), "${pattern}")`), seconds);
     }
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
   check({
     'timefmt(1609459200, "%G-W%V")': '2020-W53',
     'parsetime("1970-01-01 02:00 +02:00", "%F %R %z")': 0,
@@ -105,12 +105,12 @@ test('times are formatted and parsed as Date does it', () => {
   });
 });
 
-test('fractions are printed with 12 significant digits', () => {
+test('fractions are printed with 12 significant digits', async () => {
   const fraction = fc.double({ min: 1e-30, max: 1e15, noNaN: true, noInteger: true });
   const property = fc.property(fraction, (value) => {
     assert.equal(numberText(-value), `-${formatGeneral(value, 12, false)}`);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
   assert.equal(numberText(2 ** 62), '4611686018427387904');
 });
 
@@ -127,7 +127,7 @@ test('size, nesting, string growth and work are limited, and long chains are not
   });
 });
 
-test('any sequence of tokens gives a value or a reply error', () => {
+test('any sequence of tokens gives a value or a reply error', async () => {
   const operand = fc.constantFrom('@n', '@s', '@x', '-1', '1e300', '+inf', 'NULL', '"%s%"', "''");
   const { tree } = fc.letrec<{ tree: string }>((tie) => ({
     tree: fc.oneof(
@@ -142,5 +142,5 @@ test('any sequence of tokens gives a value or a reply error', () => {
     ),
   }));
   const property = fc.property(fc.oneof(tree, fc.string()), (text) => run(text) !== undefined);
-  fc.assert(property, { numRuns: 3000 });
+  await fc.assert(property, { numRuns: 3000 });
 });
