@@ -11,34 +11,12 @@ dest=${1:?usage: get-peers.sh DEST}
 # Debian keeps only the latest patch release, so only the series can be pinned. The download fails
 # when sid moves to another one.
 valkey='9.1.*' redis='5:8.0.*'
-mkdir -p "$dest"
+mkdir -p "$dest/bin"
 dest=$(readlink -f "$dest")
-apt=$dest/apt
 root=$dest/root
-mkdir -p "$apt/parts" "$apt/lists/partial" "$apt/cache/archives/partial" "$apt/debs" "$root" \
-  "$dest/bin"
-
-# Use the mirror that the system is configured with.
-uri=$(grep -hm1 '^URIs:' /etc/apt/sources.list.d/*.sources 2>/dev/null | awk 'NR == 1 {print $2}')
-[ -n "$uri" ] || uri=$(awk '$1 == "deb" {
-  for (i = 2; i <= NF; i++) if ($i ~ /^http/) { print $i; exit }
-}' /etc/apt/sources.list)
-[ -n "$uri" ] || { echo 'No Debian package source is configured.' >&2; exit 1; }
-cat >"$apt/parts/peers.sources" <<SOURCES
-Types: deb
-URIs: $uri
-Suites: sid
-Components: main
-Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
-SOURCES
-options=(-oDir::Etc::sourcelist=/dev/null "-oDir::Etc::sourceparts=$apt/parts"
-  "-oDir::State::Lists=$apt/lists" "-oDir::Cache=$apt/cache" -oAPT::Sandbox::User=root)
-apt-get -qq "${options[@]}" update
-(cd "$apt/debs" && apt-get -qq "${options[@]}" download "valkey-"{server,tools}"=$valkey" \
-  "redis-"{server,tools}"=$redis" libc6 libjemalloc2 libsystemd0 libssl3t64 libstdc++6 libgcc-s1 liblzf1 libcap2 \
-  libatomic1 zlib1g libzstd1)
-for package in "$apt"/debs/*.deb; do dpkg -x "$package" "$root"; done
-rm -rf "$apt"
+"$(dirname "$0")/unpack-debian.sh" sid "$root" "valkey-"{server,tools}"=$valkey" \
+  "redis-"{server,tools}"=$redis" libc6 libjemalloc2 libsystemd0 libssl3t64 libstdc++6 libgcc-s1 \
+  liblzf1 libcap2 libatomic1 zlib1g libzstd1
 
 libraries=$root/usr/lib/$(uname -m)-linux-gnu
 loader=$(find "$libraries" -name 'ld-linux-*' | head -1)

@@ -50,21 +50,20 @@ jobs:
           path: /tmp/ci-logs
 
   test:
-    name: Tests (${{ matrix.os }}, Node ${{ matrix.node }})
+    name: Tests (${{ matrix.os }})
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, windows-latest, macos-latest]
-        node: [26]
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       # On the other systems, the tests that use redis-py are skipped.
       - run: sudo apt-get update && sudo apt-get install -y python3-pytest python3-redis
@@ -77,21 +76,6 @@ jobs:
         if: ${{ !cancelled() }}
       - run: npm test -- --clients
         if: ${{ !cancelled() }}
-
-  oldest:
-    name: Quick tests (Node 20)
-    runs-on: ubuntu-latest
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 20
-          cache: npm
-      - run: npm ci
-      - run: npm test
 
   quality:
     name: Lint and coverage
@@ -112,4 +96,4 @@ jobs:
       - uses: actions/upload-artifact@v4
         with:
           name: coverage
-          path: dist/coverage/report
+          path: coverage

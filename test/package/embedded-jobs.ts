@@ -49,7 +49,6 @@ interface Report {
 }
 
 export interface JobsPlan {
-  readonly node: string;
   /** A directory from which `starling` and `bullmq` can be imported. */
   readonly project: string;
   readonly directory: string;
@@ -99,8 +98,8 @@ class Group {
   }
 
   start(): void {
-    const { directory, node, project } = this.#plan;
-    const child = spawn(node, ['--input-type=module', '-e', program, directory], {
+    const { directory, project } = this.#plan;
+    const child = spawn(process.execPath, ['--input-type=module', '-e', program, directory], {
       cwd: project,
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     });

@@ -8,12 +8,9 @@ import { inflateRawSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { blocksFor } from '../compat/manual/blocks.ts';
 import { processJobsWithKills } from './embedded-jobs.ts';
-import { newDirectory, nodes, packed, project, root, run } from './projects.ts';
+import { newDirectory, packed, project, root, run } from './projects.ts';
 
-const [directory, programs] = await Promise.all([
-  packed().then((tarball) => project('embedded', tarball)),
-  nodes([20, 26]),
-]);
+const directory = await project('embedded', await packed());
 const bullmq = join('node_modules', 'bullmq');
 symlinkSync(join(root, bullmq), join(directory, bullmq), 'junction');
 
@@ -33,10 +30,8 @@ test("the guide's example runs as a module, as CommonJS and as TypeScript", asyn
   const tsc = [join(root, 'node_modules/typescript/bin/tsc'), ...options.split(' '), ...types];
   await run(directory, process.execPath, ...tsc, 'typed.mts');
   let starts = 0;
-  for (const node of programs) {
-    for (const file of ['module.mjs', 'script.cjs', 'typed.mjs']) {
-      assert.equal(await run(directory, node, file), `${++starts}\n`, `${file} on ${node}`);
-    }
+  for (const file of ['module.mjs', 'script.cjs', 'typed.mjs']) {
+    assert.equal(await run(directory, process.execPath, file), `${++starts}\n`, file);
   }
 });
 
@@ -97,8 +92,5 @@ test('the entry point has no code of the test kit or the simulator', () => {
   for (const text of texts) assert.doesNotMatch(text, /loseNextReply|runUntil|main\.cjs/);
 });
 
-for (const node of programs) {
-  const version = (await run(directory, node, '--version')).trim();
-  test(`all jobs complete while the owner is killed repeatedly, on Node ${version}`, (t) =>
-    processJobsWithKills(t, { node, project: directory, directory: newDirectory(version) }));
-}
+test('all jobs complete while the owner is killed repeatedly', (t) =>
+  processJobsWithKills(t, { project: directory, directory: newDirectory('jobs') }));

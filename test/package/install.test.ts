@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import { nodes, packed, project, root, run, scratch } from './projects.ts';
+import { packed, project, root, run, scratch } from './projects.ts';
 
 async function repository(): Promise<string> {
   const directory = join(scratch, 'repository.git');
@@ -29,7 +29,7 @@ function writeExamples(directory: string): string[] {
   }
   const compilerOptions = {
     module: 'nodenext',
-    target: 'es2023',
+    target: 'esnext',
     strict: true,
     skipLibCheck: true,
     types: ['node'],
@@ -41,8 +41,7 @@ function writeExamples(directory: string): string[] {
 }
 
 const sources = { packed: await packed(), git: await repository() };
-const [programs, ...projects] = await Promise.all([
-  nodes(),
+const projects = await Promise.all([
   project('from-file', sources.packed),
   project('from-git', sources.git),
 ]);
@@ -53,10 +52,8 @@ for (const directory of projects) {
   test(`${name}: the examples of the README run`, async () => {
     const files = writeExamples(directory);
     await run(directory, process.execPath, join(root, 'node_modules/typescript/bin/tsc'));
-    for (const node of programs) {
-      for (const file of files) {
-        assert.equal(await run(directory, node, file), 'hello\n', `${file} on ${node}`);
-      }
+    for (const file of files) {
+      assert.equal(await run(directory, process.execPath, file), 'hello\n', file);
     }
   });
 
@@ -65,13 +62,10 @@ for (const directory of projects) {
     const { bin } = JSON.parse(readFileSync(join(home, 'package.json'), 'utf8')) as {
       readonly bin: Readonly<Record<string, string>>;
     };
-    for (const node of programs) {
-      assert.match(await run(directory, node, join(home, bin['starling-server']), '-v'), /^Redis /);
-      assert.match(
-        await run(directory, node, join(home, bin['starling-cli']), '--version'),
-        /^star/,
-      );
-    }
+    const versionOf = (program: string): Promise<string> =>
+      run(directory, process.execPath, join(home, bin[program]), '--version');
+    assert.match(await versionOf('starling-server'), /^Redis /);
+    assert.match(await versionOf('starling-cli'), /^star/);
     const notices = readFileSync(join(home, 'dist/package/THIRD-PARTY-NOTICES.txt'), 'utf8');
     assert.match(notices, /^preact .*\(MIT\)$[\s\S]*^re2js [\s\S]*^uplot .*\(MIT\)$/m);
     assert.match(notices, /Permission is hereby granted/);
@@ -136,7 +130,5 @@ async function savesInBundle(format: 'cjs' | 'esm'): Promise<void> {
     // ioredis loads built-in modules with `require`.
     ...(format === 'esm' ? { external: ['ioredis'] } : {}),
   });
-  for (const node of programs) {
-    assert.equal(await run(projects[0], node, outfile), 'rdb_last_bgsave_status:ok\n');
-  }
+  assert.equal(await run(projects[0], process.execPath, outfile), 'rdb_last_bgsave_status:ok\n');
 }

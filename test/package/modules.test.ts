@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { blocksFor, commandsOf, outputPattern } from '../compat/manual/blocks.ts';
-import { installNode } from '../runtimes/installed.ts';
 import { freePort } from '../system/ports.ts';
 import { Client } from '../system/program.ts';
 import { idiomsProgram } from './module-idioms.ts';
@@ -14,11 +13,7 @@ import { repliesProgram } from './module-replies.ts';
 import { typesProgram } from './module-types.ts';
 import { packed, project, root, run } from './projects.ts';
 
-const [directory, oldest, newest] = await Promise.all([
-  packed().then((tarball) => project('modules', tarball)),
-  installNode('20'),
-  installNode('26'),
-]);
+const directory = await project('modules', await packed());
 const blocks = blocksFor('test/package/modules.test.ts', 'embedding/modules.md');
 const write = (name: string, text: string): void => writeFileSync(join(directory, name), text);
 for (const block of blocks.filter((text) => text.startsWith('// '))) {
@@ -40,8 +35,7 @@ test('the page works as it is printed', { skip: process.platform === 'win32' }, 
   );
   const port = await freePort();
   write('shop.ts', readFileSync(join(directory, 'shop.ts'), 'utf8').replace('6379', String(port)));
-  const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
-  const env = { ...inherited, PATH: dirname(newest) + delimiter + process.env.PATH };
+  const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   const commands = blocks.filter((text) => text.startsWith('$ ')).flatMap((it) => commandsOf(it));
   for (const command of commands.filter(({ text }) => !text.startsWith('npm install'))) {
     const text = command.text.replace('6379', String(port));
@@ -107,23 +101,10 @@ test('modules with npm imports load in every entry point, as TypeScript and comp
     try { loadModules('./bucket.ts'); } catch (error) { console.log(error.message); }`,
   );
   const late = 'loadModules: a server has already started. Call it in a set-up file\n';
-  for (const [node, file] of [
-    [newest, './copy.mts'],
-    [oldest, './copy.mjs'],
-    [oldest, './copy.cjs'],
-  ]) {
-    const output = await run(directory, node, 'everywhere.mjs', file);
+  for (const file of ['./copy.mts', './copy.mjs', './copy.cjs']) {
+    const output = await run(directory, process.execPath, 'everywhere.mjs', file);
     assert.equal(output, '3 SOLDOUT only 5 left\n'.repeat(5) + late, file);
   }
-});
-
-test('a runtime that cannot strip types says to compile the file', async () => {
-  const server = 'node_modules/starling/dist/package/bin/starling-server.js';
-  write('typed.ts', 'const count: number = 1;');
-  await assert.rejects(
-    run(directory, oldest, server, '--loadmodule', 'typed.ts', '--check-config'),
-    ({ stdout }) => /typed\.ts: .*Compile the file to JavaScript/.test(stdout),
-  );
 });
 
 test('a file that needs the toolchain of its project gets an error with the remedy', async () => {
@@ -137,7 +118,7 @@ test('a file that needs the toolchain of its project gets an error with the reme
     ['common/alias.mts', /Bundle the file, or pass the module in the modules option/],
   ] as const) {
     await assert.rejects(
-      run(directory, newest, server, '--loadmodule', file, '--check-config'),
+      run(directory, process.execPath, server, '--loadmodule', file, '--check-config'),
       ({ stdout }) => remedy.test(stdout),
     );
   }

@@ -5,8 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import { promisify } from 'node:util';
-import { extent } from '../../src/common/base/extent.conformance.ts';
-import { installNode } from '../runtimes/installed.ts';
 
 export const root = join(import.meta.dirname, '../..');
 export const scratch = mkdtempSync(join(tmpdir(), 'starling-package-'));
@@ -48,19 +46,6 @@ function manifestOf(name: string): string {
 /** Packs the current bundle. `readme.test.ts` covers the build that `npm pack` starts. */
 export async function packed(): Promise<string> {
   const directory = newDirectory('packed-file');
-  // npm 10 runs `prepare` despite --ignore-scripts, so give npm a script shell that does nothing.
-  const noBuild = onWindows ? '--ignore-scripts' : '--script-shell=true';
-  await run(root, 'npm', 'pack', '--silent', noBuild, '--pack-destination', directory);
+  await run(root, 'npm', 'pack', '--silent', '--ignore-scripts', '--pack-destination', directory);
   return join(directory, readdirSync(directory)[0]);
-}
-
-/** Returns the Node binaries to test: the current one and the given releases. */
-export async function nodes(
-  releases: readonly number[] = extent([24], [22, 24]),
-): Promise<string[]> {
-  const current = Number.parseInt(process.versions.node, 10);
-  const others = releases
-    .filter((release) => release !== current)
-    .map((release) => installNode(`${release}`));
-  return [process.execPath, ...(await Promise.all(others))];
 }

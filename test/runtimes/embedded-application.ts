@@ -2,7 +2,7 @@
  * An application that uses `open()` from two processes, and exits with 0 if all went well. It runs
  * on the runtime under test, so it uses neither `node:test` nor pipes.
  *
- *   embedded-application.js DIRECTORY
+ *   embedded-application.ts DIRECTORY
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,10 +1,5 @@
-/**
- * Runs the tests of the platform layer on each installed runtime; see `platform.ts`. Node 20 is
- * skipped, because `npm test` already runs the same tests on it. The versions between that and the
- * newest need a thorough run.
- */
+/** Runs the tests of the platform layer on Bun and Deno; see `platform.ts`. */
 import { test } from 'node:test';
-import { extent } from '../../src/common/base/extent.conformance.ts';
 import { installRuntimes } from './installed.ts';
 import { platformTests } from './platform.ts';
 
@@ -13,7 +8,5 @@ const skip =
 
 test('platforms', { skip }, async (t) => {
   // Run serially, because these tests are timing-sensitive and the machine runs other tests too.
-  for (const runtime of await installRuntimes()) {
-    if (!extent(/^Node 2[024]/, /^Node 20/).test(runtime.name)) await platformTests(t, runtime);
-  }
+  for (const runtime of await installRuntimes()) await platformTests(t, runtime);
 });

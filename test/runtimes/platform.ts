@@ -1,31 +1,15 @@
 /**
- * Runs the tests of the real platform layer (conformance suites and unit tests) on the installed
- * runtimes, and lists the expected failures on Bun and Deno.
+ * Runs the tests of the real platform layer (conformance suites and unit tests) on Bun and Deno,
+ * and lists the expected failures.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { Installed } from './installed.ts';
 import { platformDirectory, platformTestFiles } from './platform-files.ts';
 
 const limit = { timeout: 240_000 };
-
-/**
- * Tests of plain JavaScript that does not depend on the Node version. Only the oldest and newest
- * versions run them.
- */
-const plain = [
-  'addresses',
-  'call-filter',
-  'working-directory',
-  'held-files',
-  'log',
-  'pipe-name',
-  'quota',
-  'read-window',
-];
-const between = ['Node 22', 'Node 24'];
 
 /** Other runtimes lack Node's internal socket API, and use the documented sockets instead. */
 const internals = [
@@ -90,20 +74,16 @@ const testWords: Readonly<Record<string, readonly string[]>> = {
 
 export async function platformTests(t: TestContext, { name, words }: Installed): Promise<void> {
   await t.test(`${name}: the platform's tests`, limit, async () => {
-    const files = platformTestFiles()
-      .filter((file) => !between.includes(name) || !plain.includes(basename(file, '.test.ts')))
-      .map((file) => join(platformDirectory, file));
+    const files = platformTestFiles().map((file) => join(platformDirectory, file));
     const [program] = words;
-    const args = [...(testWords[name] ?? ['--test', '--test-reporter=tap']), ...files];
+    const args = [...testWords[name], ...files];
     const output = await outputOf(program, args);
-    const lines = output.matchAll(
-      /^(?:not ok \d+ - (.*)|\(fail\) (.*) \[[\d.]+m?s\]|(.*) \.\.\. FAILED \(.*)$/gm,
-    );
-    const failed = new Set([...lines].map(([, node, bun, deno]) => node ?? bun ?? deno));
+    const lines = output.matchAll(/^(?:\(fail\) (.*) \[[\d.]+m?s\]|(.*) \.\.\. FAILED \(.*)$/gm);
+    const failed = new Set([...lines].map(([, bun, deno]) => bun ?? deno));
     // Some of the expected failures occasionally pass.
-    const unknown = [...failed].filter((test) => failing[name]?.includes(test) !== true);
+    const unknown = [...failed].filter((test) => !failing[name].includes(test));
     assert.deepEqual(unknown, [], output);
-    assert.match(output, /^(?:# pass| ?)\s*[1-9]\d\d\b|\b1\d\d passed/m, output.slice(-2000));
+    assert.match(output, /^\s*[1-9]\d\d\b|\b1\d\d passed/m, output.slice(-2000));
   });
 }
 

@@ -1,5 +1,5 @@
 /**
- * Runs the smoke test on each supported runtime. To test a different runtime or server, put its
+ * Runs the smoke test on Bun and Deno. To test a different runtime or server, put its
  * command, with spaces between the arguments, in one of these environment variables:
  *
  *   STARLING_RUNTIME='deno run -A' npm run runtime-test       a runtime for the package's programs
@@ -7,7 +7,6 @@
  */
 import { test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { extent } from '../../src/common/base/extent.conformance.ts';
 import { embeddedRun } from './embedded-run.ts';
 import { installRuntimes } from './installed.ts';
 import { type Runtime, shortRun, useServices } from './short-run.ts';
@@ -25,17 +24,11 @@ async function runtimes(): Promise<readonly Tested[]> {
     runtime === undefined
       ? await installRuntimes()
       : [{ name: runtime, words: runtime.split(' ') }];
-  return installed.map(({ name, words }) => ({
-    name,
-    words,
-    server: [...words, program],
-    // The oldest release and the executable, which has the newest, run everything.
-    repeats: /^Node \d+$/.test(name),
-  }));
+  return installed.map(({ name, words }) => ({ name, words, server: [...words, program] }));
 }
 
 /** Runs are concurrent because they mostly wait, for example for cluster failure detection. */
-test('runtimes', { concurrency: 3 }, async (t) => {
+test('runtimes', { concurrency: true }, async (t) => {
   const runAll = async (runtime: Tested): Promise<void> => {
     const { words } = runtime;
     if (words !== undefined) {
@@ -46,7 +39,6 @@ test('runtimes', { concurrency: 3 }, async (t) => {
       );
     }
     await shortRun(t, runtime);
-    if (runtime.repeats && extent(true, false)) return;
     const name = `${runtime.name}: backups in S3, a restore, metrics`;
     await t.test(name, { timeout: 120_000 }, (t) => useServices(t, runtime));
   };

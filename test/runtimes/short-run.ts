@@ -1,5 +1,5 @@
 /**
- * The smoke test, which must pass wherever Starling runs: on each runtime, as a standalone
+ * The smoke test, which must pass wherever Starling runs: on Bun and Deno, as a standalone
  * executable, under Wine and in a container. This file itself runs on the current Node.
  *
  * (1) Each server uses only its own directory, so a container needs to mount only that.

@@ -10,9 +10,9 @@ import { promisify } from 'node:util';
 import { parse } from 'acorn';
 import { analyze } from 'eslint-scope';
 import webpack from 'webpack';
-import { newDirectory, nodes, packed, project, run } from '../package/projects.ts';
+import { newDirectory, packed, project, run } from '../package/projects.ts';
 
-const [programs, directory] = await Promise.all([nodes(), project('application', await packed())]);
+const directory = await project('application', await packed());
 
 test('a script runs in an application that webpack has minified', async () => {
   const program = `
@@ -31,9 +31,7 @@ test('a script runs in an application that webpack has minified', async () => {
   const compiler = webpack({ mode: 'production', target: 'node', entry, output });
   const stats = await promisify((done: Parameters<typeof compiler.run>[0]) => compiler.run(done))();
   assert.equal(stats?.toString({ all: false, errors: true }), '');
-  for (const node of programs) {
-    assert.equal(await run(output.path, node, output.filename), 'hello\n');
-  }
+  assert.equal(await run(output.path, process.execPath, output.filename), 'hello\n');
   assert.deepEqual(undefinedNames(join(output.path, output.filename)), []);
 });
 
@@ -44,7 +42,7 @@ const expectedNames = [...scriptNames, 'window', 'navigator', 'document', 'local
 /** Finds undefined names, which reveal minifier bugs even in code that no test runs. */
 function undefinedNames(path: string): string[] {
   const tree = parse(readFileSync(path, 'utf8'), { ecmaVersion: 'latest', ranges: true });
-  const { globalScope } = analyze(tree as never, { ecmaVersion: 2025, sourceType: 'commonjs' });
+  const { globalScope } = analyze(tree as never, { ecmaVersion: 2026, sourceType: 'commonjs' });
   const names = new Set(globalScope?.through.map(({ identifier }) => identifier.name));
   assert.ok(names.has('Uint8Array'), 'the analysis finds global names');
   return [...names].filter((name) => !(name in globalThis) && !expectedNames.includes(name));

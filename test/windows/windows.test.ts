@@ -5,7 +5,7 @@ import { makeExecutable } from '../../scripts/executables.ts';
 import { embeddedRun } from '../runtimes/embedded-run.ts';
 import { shortRun } from '../runtimes/short-run.ts';
 import { platformTests } from './platform.ts';
-import { findWine } from './wine.ts';
+import { findWine, wineProgram } from './wine.ts';
 
 const program = await shippedProgram('starling-server');
 
@@ -22,7 +22,7 @@ test('Windows', { concurrency: 2, skip }, async (t) => {
       shortRun(t, {
         name: 'Executable',
         repeats: true,
-        server: ['wine', file, 'server'],
+        server: [wineProgram, file, 'server'],
         environment,
       }),
     ),

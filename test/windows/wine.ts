@@ -10,13 +10,16 @@ import { mkdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { installNode } from '../runtimes/installed.ts';
+import { systems } from '../../scripts/executables.ts';
+import { installNodeForWindows } from '../runtimes/installed.ts';
 
 export interface Wine {
   /** The command that starts Node.js for Windows. */
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
 }
+
+export const wineProgram = process.env.STARLING_WINE ?? 'wine';
 
 const run = promisify(execFile);
 const directory = join(tmpdir(), 'starling-wine');
@@ -29,7 +32,6 @@ const environment = {
   DISPLAY: '',
   // Wine decodes file names according to the locale.
   LC_ALL: 'C.UTF-8',
-  NODE_SKIP_PLATFORM_CHECK: '1',
 };
 
 /**
@@ -39,15 +41,16 @@ const environment = {
 export async function findWine(): Promise<Wine | string> {
   if (process.platform !== 'linux' || process.arch !== 'x64') return 'Wine runs on Linux, x64';
   try {
-    await run('wine', ['--version'], { env: { ...process.env, ...environment } });
+    await run(wineProgram, ['--version'], { env: { ...process.env, ...environment } });
   } catch {
-    return 'Wine is missing: apt-get install wine wine64';
+    return 'Wine 10 is missing: see STARLING_WINE in docs/internals/checks.md';
   }
   mkdirSync(directory, { recursive: true });
-  const node = await installNode('22', 'win-x64');
+  const { version } = systems.find(({ name }) => name === 'win-x64')!;
+  const node = await installNodeForWindows(version);
   await new Promise((done) => {
     const options = { env: { ...process.env, ...environment }, stdio: 'ignore' } as const;
-    spawn('wine', ['wineboot', '--init'], { ...options, detached: true }).once('close', done);
+    spawn(wineProgram, ['wineboot', '--init'], { ...options, detached: true }).once('close', done);
   });
-  return { words: ['wine', node], environment };
+  return { words: [wineProgram, node], environment };
 }
