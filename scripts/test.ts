@@ -71,6 +71,8 @@ function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
     NODE_COMPILE_CACHE: join(cacheDirectory, 'compiled'),
     ...process.env,
     ...(name === 'direct' && { STARLING_DIRECT_SOCKETS: '1' }),
+    // `coverage.ts` runs this program as a test file, which would change the format of the reports.
+    NODE_TEST_CONTEXT: undefined,
     STARLING_QUICK: name === 'quick' ? '1' : undefined,
   };
 }
