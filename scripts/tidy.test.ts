@@ -275,6 +275,10 @@ test('blanking keeps every offset and line', () => {
   );
 });
 
+test('a slash after an increment is a division', () => {
+  assertOne(problemsOf('src/common/base/x.ts', 'a++ / Date.now();\n'), /Date in a pure layer/);
+});
+
 test('a setting listed as ignored is found if it is read', () => {
   const list = "const rows = {\n  'io-threads': ['port'],\n  hz: [],\n};\n";
   const other: [string, string] = ['src/server/x.ts', `${note}const a = 'io-threads' + 'port';\n`];

@@ -9,8 +9,9 @@
  *   tidy/settings.ts   settings that are logged as having no effect are never read
  *   tidy/links.ts      links in the docs have existing targets
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { filesMatching, root } from './project.ts';
 import { checkBans } from './tidy/bans.ts';
 import { checkImports, checkPureConfig } from './tidy/imports.ts';
 import { checkLinks } from './tidy/links.ts';
@@ -37,53 +38,16 @@ export function tidy(files: ReadonlyMap<string, string>): string[] {
   ];
 }
 
-function readTree(root: string): Map<string, string> {
-  const files = new Map([['tsconfig.pure.json', '']]);
-  for (const directory of ['src', 'scripts', 'bench', 'test']) {
-    for (const path of filesBelow(root, directory)) if (isCode(path)) files.set(path, '');
-  }
-  for (const path of files.keys()) files.set(path, readFileSync(join(root, path), 'utf8'));
-  return files;
-}
-
-function checkDocuments(root: string): string[] {
-  const top = entriesOf(root)
-    .filter((entry) => entry.isFile())
-    .map(({ name }) => name);
-  const below = ['bench', 'docs', 'examples', 'scripts', 'src', 'test'].flatMap((directory) =>
-    filesBelow(root, directory),
-  );
-  const paths = [...top, ...below];
-  const documents = paths
-    .filter((path) => path.endsWith('.md'))
-    .map((path) => [path, readFileSync(join(root, path), 'utf8')] as const);
-  return checkLinks(new Map(documents), paths);
-}
-
-function filesBelow(root: string, directory: string): string[] {
-  let entries: ReturnType<typeof entriesOf>;
-  try {
-    entries = entriesOf(join(root, directory));
-  } catch {
-    return [];
-  }
-  return entries
-    .filter(({ name }) => name !== 'node_modules')
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
-    .flatMap((entry) => {
-      const path = `${directory}/${entry.name}`;
-      return entry.isDirectory() ? filesBelow(root, path) : [path];
-    });
-}
-
-function entriesOf(directory: string): import('node:fs').Dirent[] {
-  return readdirSync(directory, { withFileTypes: true });
+function read(paths: readonly string[]): Map<string, string> {
+  return new Map(paths.map((path) => [path, readFileSync(join(root, path), 'utf8')]));
 }
 
 function main(): void {
-  const root = join(import.meta.dirname, '..');
-  const files = readTree(root);
-  const problems = [...tidy(files), ...checkDocuments(root)];
+  const paths = filesMatching(['*', '{bench,docs,docs/.vitepress,examples,scripts,src,test}/**']);
+  const code = paths.filter((path) => isCode(path) && /^(?:bench|scripts|src|test)\//.test(path));
+  const files = read(['tsconfig.pure.json', ...code]);
+  const documents = read(paths.filter((path) => path.endsWith('.md')));
+  const problems = [...tidy(files), ...checkLinks(documents, paths)];
   for (const problem of problems) console.log(problem);
   console.log(`tidy: ${files.size} files, ${problems.length} problems`);
   process.exitCode = problems.length === 0 ? 0 : 1;

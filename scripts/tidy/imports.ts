@@ -4,6 +4,7 @@
  * comments removed. It matches `import`, `export … from`, and `import('…')`, which also occurs in
  * type annotations.
  */
+import { posix } from 'node:path';
 import { bundledLibraries, exceptions, isExcepted, layerOf, pureDirectories } from '../layers.ts';
 import { isCode, isTest, lineAt, type Source } from './source.ts';
 
@@ -40,20 +41,10 @@ export function checkImports(source: Source): string[] {
   if (isExcepted('imports', source.path)) return [];
   return importsOf(source).flatMap(({ specifier, line }) => {
     const problem = specifier.startsWith('.')
-      ? fileProblem(source.path, resolve(source.path, specifier))
+      ? fileProblem(source.path, posix.join(source.path, '..', specifier))
       : packageProblem(source.path, specifier);
     return problem === '' ? [] : [`${source.path}:${line}: ${problem}`];
   });
-}
-
-/** Resolves a relative specifier to a project path. */
-export function resolve(from: string, specifier: string): string {
-  const parts = from.split('/').slice(0, -1);
-  for (const part of specifier.split('/')) {
-    if (part === '..') parts.pop();
-    else if (part !== '.') parts.push(part);
-  }
-  return parts.join('/');
 }
 
 function fileProblem(from: string, to: string): string {

@@ -3,6 +3,13 @@
  * `engine/context.ts`. Also checks that each file starts with a comment (its design note) and that
  * each hot function has a benchmark.
  */
+import {
+  isClassDeclaration,
+  isIdentifier,
+  isInterfaceDeclaration,
+  type Node,
+} from 'typescript/ast';
+import { API } from 'typescript/sync';
 import { isExcepted, limits } from '../layers.ts';
 import { isTest, lineAt, type Source } from './source.ts';
 
@@ -60,31 +67,22 @@ function hotLeaves(source: Source, exists: (path: string) => boolean): string[] 
 
 function contextBudget(source: Source): string[] {
   if (source.path !== 'src/database/engine/context.ts') return [];
-  const count = membersOf(source.code, 'Context');
+  const count = membersOf(source.text, 'Context');
   if (count <= limits.contextMembers) return [];
   const most = `at most ${limits.contextMembers}`;
   return [`${source.path}: Context has ${count} members, ${most}: it must stay narrow`];
 }
 
-const member =
-  /^\s*(?:(?:readonly|static|override|get|set|declare|public)\s+)*([\w$]+)\s*[?!]?\s*[:(<;=]/;
-
 /** Counts the members of an interface or class, except `#private` ones and the constructor. */
-export function membersOf(code: string, name: string): number {
-  const head = new RegExp(`\\b(?:interface|class)\\s+${name}\\b[^{]*\\{`).exec(code);
-  if (head === null) return 0;
-  const names = new Set<string>();
-  let depth = 1;
-  for (const line of code.slice(head.index + head[0].length).split('\n')) {
-    const found = depth === 1 ? member.exec(line)?.[1] : undefined;
-    if (found !== undefined && found !== 'constructor') names.add(found);
-    for (const character of line) {
-      if ('{(['.includes(character)) depth++;
-      if ('})]'.includes(character)) depth--;
-    }
-    if (depth <= 0) break;
-  }
-  return names.size;
+export function membersOf(text: string, name: string): number {
+  using compiler = new API();
+  const declaration = compiler
+    .createSourceFile('/members.ts', text)
+    .sourceFile.statements.filter((it) => isClassDeclaration(it) || isInterfaceDeclaration(it))
+    .find((it) => it.name?.text === name);
+  const members: readonly (Node & { name?: Node })[] = declaration?.members ?? [];
+  return new Set(members.flatMap(({ name }) => (name && isIdentifier(name) ? [name.text] : [])))
+    .size;
 }
 
 /** Reports directories of `src/` that have too many source files. Test files do not count. */

@@ -8,8 +8,9 @@
  *   strings    without comments      (used for imports)
  *   comments   only comments         (used for the `@hot` mark)
  *
- * This is a scanner, not a parser: the preceding characters decide whether `/` is a division or
- * starts a regular expression. Text between tags in a `.tsx` file counts as code and must not
+ * This is a scanner, not a parser, because TypeScript's own scanner or syntax trees would make the
+ * whole check two to four times slower. The preceding characters decide whether `/` is a division
+ * or starts a regular expression. Text between tags in a `.tsx` file counts as code and must not
  * contain quotes.
  */
 
@@ -62,13 +63,17 @@ function keep(text: string, spans: readonly Span[], kinds: readonly Kind[]): str
   return spans
     .map((span) => {
       const piece = text.slice(span.start, span.end);
-      return kinds.includes(span.kind) ? piece : piece.replace(/[^\n]/g, ' ');
+      return kinds.includes(span.kind) ? piece : blank(piece);
     })
     .join('');
 }
 
+function blank(text: string): string {
+  return text.replace(/[^\n]+/g, (line) => ' '.repeat(line.length));
+}
+
 const beforeRegularExpression =
-  /(?:^|[(,=:[!&|?{};+\-*%<>~^])\s*$|\b(?:return|typeof|case|in|of)\s+$/;
+  /(?:^|[(,=:[!&|?{};*%<>~^]|(?<![+-])[+-])\s*$|\b(?:return|typeof|case|in|of)\s+$/;
 
 class Scanner {
   readonly #text: string;
