@@ -3,10 +3,9 @@
  * Without paths it handles only the changed files, because the whole project takes much longer.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { installLibraries } from './libraries.ts';
-import { pathsBelow } from './paths-below.ts';
 import { wrapComments } from './wrap.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -56,10 +55,11 @@ export function changedFiles(cwd: string): string[] | undefined {
 /** Returns the project's TypeScript files at or below a path. */
 function sourcesAt(path: string): string[] {
   if (relative(root, path) === '') return sourceDirectories.flatMap(sourcesAt);
+  const exclude = ['**/node_modules'];
   const files = statSync(path).isDirectory()
-    ? pathsBelow(path).map((name) => join(path, name))
+    ? globSync('**/*.ts', { cwd: path, exclude }).map((name) => join(path, name))
     : [path];
-  return files.filter((file) => file.endsWith('.ts') && !file.includes('node_modules'));
+  return files.filter((file) => file.endsWith('.ts'));
 }
 
 if (import.meta.main) main(process.argv.slice(2));

@@ -6,9 +6,8 @@
  * other file is checked.
  */
 import { spawnSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathsBelow } from './paths-below.ts';
 import { copyOfProject, plant } from './plant.ts';
 import { plantedBugs } from './planted/bugs.ts';
 
@@ -23,9 +22,9 @@ const unreachable = "on type 'never'";
 
 const copy = copyOfProject();
 try {
-  for (const name of pathsBelow(join(copy, 'src'))) {
-    const path = join(copy, 'src', name);
-    if (name.endsWith('.ts')) writeFileSync(path, `// @ts-nocheck\n${readFileSync(path, 'utf8')}`);
+  for (const name of globSync('src/**/*.ts', { cwd: copy })) {
+    const path = join(copy, name);
+    writeFileSync(path, `// @ts-nocheck\n${readFileSync(path, 'utf8')}`);
   }
   const files = plantedBugs.map((bug, i) => {
     const file = `src/${bug.file}.${i}.ts`;

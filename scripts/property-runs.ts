@@ -9,9 +9,7 @@ import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathsBelow } from './paths-below.ts';
-
-const root = join(import.meta.dirname, '..');
+import { filesMatching, root } from './project.ts';
 
 /** Runs one test file for each step, without end, and yields the lines to record. */
 export function* propertyRuns(
@@ -33,12 +31,9 @@ export function* propertyRuns(
 }
 
 function propertyFiles(): string[] {
-  return pathsBelow(join(root, 'src'))
-    .filter((name) => name.endsWith('.test.ts'))
-    .map((name) => join('src', name))
+  return filesMatching('src/**/*.test.ts')
     .filter((file) => readFileSync(join(root, file), 'utf8').includes('fast-check.conformance'))
-    .map((file) => file.slice(0, -'.ts'.length))
-    .sort();
+    .map((file) => file.slice(0, -'.ts'.length));
 }
 
 function runFile(file: string, seed: number): boolean {

@@ -5,11 +5,10 @@
  *
  *   npm run wat
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import loadWabt from 'wabt';
 import { limits } from './layers.ts';
-import { pathsBelow } from './paths-below.ts';
 import { expandMacros } from './wat-macros.ts';
 
 const source = join(import.meta.dirname, '../src/');
@@ -21,9 +20,7 @@ export interface CompiledModule {
 
 export async function compileAll(): Promise<CompiledModule[]> {
   const wabt = await loadWabt();
-  const sources = pathsBelow(source)
-    .filter((name) => name.endsWith('.wat'))
-    .sort();
+  const sources = globSync('**/*.wat', { cwd: source }).sort();
   return sources.map((name) => {
     const text = expandMacros(readFileSync(source + name, 'utf8'));
     const parsed = wabt.parseWat(name, text, { simd: true, threads: true });
