@@ -1,7 +1,7 @@
 /**
  * Measures `starling/ioredis` beside ioredis-mock, ioredis with Redis over loopback, ioredis with
  * `startServer()`, and ioredis alone on canned replies. Each round starts new processes. All use
- * ioredis 5, which ioredis-mock needs. It takes about 90 s.
+ * ioredis 5. It takes about 90 s.
  *
  *   node bench/drop-in.ts [--cpu] [WORD]    --cpu: the client's CPU time; WORD: commands, jest
  */

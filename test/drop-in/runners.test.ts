@@ -127,7 +127,8 @@ const apart = [
 const skip = spawnSync('unshare', [...apart, 'true']).status !== 0 && 'needs namespaces';
 
 test("the presets refuse a hard-coded address, but not a test's own server", { skip }, () => {
-  const packages = { ...latest, iovalkey: 'iovalkey', redis4: 'redis4', vitest: 'vitest' };
+  // `test/package` runs the preset in the latest Vitest.
+  const packages = { ...latest, iovalkey: 'iovalkey', redis4: 'redis4', vitest: 'vitest3' };
   const directory = project('presets', packages, []);
   cpSync(join(samples, 'presets'), directory, { recursive: true });
   const warned = (...args: readonly string[]): string[] => {
@@ -136,7 +137,7 @@ test("the presets refuse a hard-coded address, but not a test's own server", { s
     return [...warnings].map(([, address]) => address);
   };
   const jest = [join(libraries, 'jest', 'bin', 'jest.js'), '--env=starling/jest', '--no-cache'];
-  const vitest = [join(libraries, 'vitest', 'vitest.mjs'), 'run'];
+  const vitest = [join(libraries, 'vitest3', 'vitest.mjs'), 'run'];
   const timeout = `--testTimeout=${testTimeout}`;
   const hard = ['localhost', '127.0.0.2', '127.0.0.3', '127.0.0.4', '127.0.0.5'];
   for (const runner of [jest, vitest]) {
