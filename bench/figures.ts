@@ -32,7 +32,6 @@ const published = {
   readme: 'README.md',
   chart: 'docs/images/slow-command.svg',
 };
-const nodeVersionMin = 26;
 const sectionMsMax = 3_600_000;
 
 function main(): boolean {
@@ -60,9 +59,7 @@ function main(): boolean {
 }
 
 function currentSetting(): Setting {
-  if (Number.parseInt(process.versions.node, 10) < nodeVersionMin || !isPinned) {
-    throw new Error(`the figures need Node.js ${nodeVersionMin}, Linux, taskset and two cores`);
-  }
+  if (!isPinned) throw new Error('the figures need Linux, taskset and two cores');
   const versions = [...usualPeers].map(([name, program]) => {
     const version = peerVersion(program);
     if (version.startsWith(`${name} `)) return version;

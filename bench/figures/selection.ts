@@ -33,7 +33,7 @@ and a replica gives the sum of both servers.`,
     text: `CPU time per operation on a warm, saturated server with 50 connections, without
 persistence. The cache mix sends GET, SET with a TTL, DEL and EXPIRE, and the web mix uses strings,
 hashes, lists, sets and sorted sets. Values have 20 to 4,000 bytes. The last row uses the network
-backend that Starling has on older versions of Node.js and outside Linux.`,
+backend that Starling has outside Linux.`,
   },
   {
     id: 'light',

@@ -57,7 +57,6 @@ async function ioredisCode(sources: string, options: Options, entry: string): Pr
       onLoad({ filter: /[\\/]node[\\/]timers\.ts$/ }, () => ({
         contents: `export * from ${JSON.stringify(timers)};`,
       }));
-      onLoad({ filter: /[\\/]node[\\/]builtin\.ts$/ }, () => ({ contents: 'export let builtin;' }));
     },
   };
   const { outputFiles } = await build({

@@ -116,11 +116,11 @@ export const ownDirectives: Descriptions = {
   activedefrag:
     'If this is not set, the server compacts its data only near `maxmemory`. An explicit `no` disables that too. See [Active defragmentation](../operations/running.md#active-defragmentation).',
   'huge-pages':
-    'With `yes`, a data set above 120 MB uses transparent huge pages. This needs Linux and Node.js 26. A change applies to memory that is allocated afterwards. See [Huge pages](../operations/running.md#huge-pages).',
+    'With `yes`, a data set above 120 MB uses transparent huge pages. This needs Linux and Node.js. A change applies to memory that is allocated afterwards. See [Huge pages](../operations/running.md#huge-pages).',
   'io-threads-by-load':
     'With `yes`, the I/O threads set by `io-threads` are used only under load. With `no`, the threads serve all clients from start-up.',
   'network-backend':
-    'Selects the mechanism that reads from and writes to sockets. `io_uring` and `aio` need Linux and Node.js 26. The server tries `io_uring`, `aio` and `libuv` in that order, starting with the backend that this directive names. `multiplexing_api` in INFO names the backend in use. Only `libuv` works without the experimental FFI module of Node.js.',
+    'Selects the mechanism that reads from and writes to sockets. `io_uring` and `aio` need Linux and Node.js. The server tries `io_uring`, `aio` and `libuv` in that order, starting with the backend that this directive names. `multiplexing_api` in INFO names the backend in use. Only `libuv` works without the experimental FFI module of Node.js.',
   'snapshot-write-pacing':
     'Whether the server slows writes while a snapshot runs [near the memory limit](../operations/persistence.md#near-the-memory-limit). With `no`, writes never wait, and the snapshot is cancelled if memory runs out. A replica never slows writes.',
   'rdb-listpack-backlen':

@@ -14,7 +14,6 @@
  * (4) An address leads to one data directory or nowhere, however long a client keeps it.
  */
 import * as fs from 'node:fs';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 
@@ -145,8 +144,7 @@ function userDirectory(parent: string): string {
 
 /** Most paths need no alias, and the module takes several milliseconds to load. */
 function crypto(): typeof import('node:crypto') {
-  // Some bundlers analyze a direct call of `createRequire`.
-  return Reflect.apply(createRequire, undefined, [process.execPath])('node:crypto');
+  return process.getBuiltinModule('node:crypto');
 }
 
 function digestOf(path: string): string {

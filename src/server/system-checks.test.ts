@@ -4,19 +4,15 @@ import type { Host } from '../common/platform/host.ts';
 import { SimServer } from '../platforms/sim/testing.ts';
 import { checkReport, warnOfSystem } from './system-checks.ts';
 
-function hostWith(runtimeVersion: string): Host {
-  return { runtimeVersion, kernelSetting: () => undefined } as unknown as Host;
-}
-
-test('a Node version that is open to hash flooding causes a warning', () => {
-  for (const version of ['v20.20.1', 'v20.9.5', 'v21.7.3', 'v22.22.1', 'v23.11.1', 'v24.14.0']) {
-    const warnings: string[] = [];
-    warnOfSystem(hostWith(version), (text) => warnings.push(text));
-    assert.match(warnings.join(), /^WARNING This version of Node\.js is vulnerable/, version);
-  }
-  for (const version of ['v20.20.2', 'v20.21.0', 'v22.22.2', 'v24.14.1', 'v25.8.2', 'v26.0.0']) {
-    assert.equal(checkReport(hostWith(version)).isGood, true, version);
-  }
+test('a harmful kernel setting causes a warning, and fails the check', () => {
+  const hostWith = (clock: string): Host =>
+    ({ kernelSetting: (name) => (name === 'clocksource' ? clock : undefined) }) as Host;
+  const warnings: string[] = [];
+  for (const clock of ['tsc', 'xen']) warnOfSystem(hostWith(clock), (text) => warnings.push(text));
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0], /^WARNING The system clock source is 'xen'/);
+  assert.equal(checkReport(hostWith('tsc')).isGood, true);
+  assert.equal(checkReport(hostWith('xen')).isGood, false);
 });
 
 test('in a small container, the warning follows the sizing rule and says what fits', () => {

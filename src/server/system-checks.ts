@@ -1,6 +1,6 @@
 /**
- * Checks for harmful kernel settings and vulnerable Node versions. The results are logged at
- * start-up and printed by `--check-system`.
+ * Checks for harmful kernel settings. The results are logged at start-up and printed by
+ * `--check-system`.
  */
 
 import type { Host } from '../common/platform/host.ts';
@@ -34,30 +34,8 @@ export function systemChecks(host: Host): SystemCheck[] {
       finding:
         hugePages === undefined ? undefined : hugePages.includes('[always]') ? largePages : '',
     },
-    { name: 'node', finding: hasHashFloodingFix(host.runtimeVersion) ? '' : hashFloodingWarning },
   ];
 }
-
-/** The first release of each Node line that fixes CVE-2026-21717 (numeric string hashes). */
-const hashFixSince: ReadonlyMap<number, readonly [minor: number, patch: number]> = new Map([
-  [20, [20, 2]],
-  [22, [22, 2]],
-  [24, [14, 1]],
-  [25, [8, 2]],
-]);
-const firstMajorWithHashFix = 26;
-
-/** Returns true if crafted numeric strings cannot be made to collide in V8's hash tables. */
-function hasHashFloodingFix(version: string): boolean {
-  const [major, minor, patch] = version.replace('v', '').split('.').map(Number);
-  const since = hashFixSince.get(major);
-  if (since === undefined) return major >= firstMajorWithHashFix;
-  return minor > since[0] || (minor === since[0] && patch >= since[1]);
-}
-
-const hashFloodingWarning =
-  'This version of Node.js is vulnerable to denial of service through crafted key and channel ' +
-  'names (CVE-2026-21717). Upgrade to 20.20.2, 22.22.2, 24.14.1, 25.8.2 or later.';
 
 const slowClock =
   "The system clock source is 'xen', which is slow to read and affects every command. Try " +

@@ -1,6 +1,6 @@
 /**
  * Checks how often the real runners compile the package's main script, and whether V8 accepts its
- * code cache. The heap limit is a V8 flag, which before Node.js 24 invalidates the built cache.
+ * code cache. The runners get a heap limit, which is a V8 flag.
  */
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -5,7 +5,6 @@ import { test } from 'node:test';
 import { Client, startServer } from './program.ts';
 
 const skip = !existsSync('/sys/kernel/mm/transparent_hugepage') && 'the system has no huge pages';
-const hasFfi = Number.parseInt(process.versions.node, 10) >= 26;
 
 /** Returns the MiB of the process's mappings that are marked with MADV_HUGEPAGE. */
 function advisedMebibytes(pid: number): number {
@@ -25,7 +24,7 @@ test('a server asks for huge pages once it is large, unless they are off', { ski
   };
   assert.equal(await grow('small', 100), 0);
   const advised = await grow('large', 40);
-  assert.ok(hasFfi ? advised >= 180 && advised <= 192 : advised === 0, `${advised} MiB`);
+  assert.ok(advised >= 180 && advised <= 192, `${advised} MiB`);
   await client.run('CONFIG', 'SET', 'huge-pages', 'no');
   assert.equal(await grow('off', 70), advised);
 });

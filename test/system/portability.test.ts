@@ -138,9 +138,7 @@ test('starling-check-aof replaces the file that it checks', async (t) => {
 });
 
 test("the tools write their files under Node's permission model", async (t) => {
-  const flags = ['--experimental-permission', '--permission', '--allow-net'].filter((flag) =>
-    process.allowedNodeEnvironmentFlags.has(flag),
-  );
+  const flags = ['--permission', '--allow-net'];
   flags.push('--allow-fs-read=*', '--allow-fs-write=*', '--no-warnings');
   // The emulation of other systems needs bindings that the permission model forbids.
   const env = { ...process.env, NODE_OPTIONS: '' };

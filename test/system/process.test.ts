@@ -98,11 +98,8 @@ test('a signal opens no debugger', { skip: process.platform === 'win32' }, async
 });
 
 test('if Node allows no threads, BGSAVE is refused and the server continues', async (t) => {
-  // The flags of the permission model differ between Node versions.
-  const flags = ['--experimental-permission', '--permission', '--allow-net'].filter((flag) =>
-    process.allowedNodeEnvironmentFlags.has(flag),
-  );
-  const environment = { NODE_OPTIONS: `${flags.join(' ')} --allow-fs-read=* --allow-fs-write=*` };
+  const flags = '--permission --allow-net --allow-fs-read=* --allow-fs-write=*';
+  const environment = { NODE_OPTIONS: flags };
   const { port, program } = await startServer(t, ['--save', ''], { environment, usesLibuv: true });
   const client = await Client.connect(t, port);
   assert.match(await client.run('BGSAVE'), /^-ERR Can't save in the background/);

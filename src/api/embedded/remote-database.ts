@@ -8,7 +8,6 @@
 import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import { delayMsMax } from '../../common/platform/clock.ts';
-import { builtin } from '../../platforms/node/builtin.ts';
 import {
   clearInterval,
   clearTimeout,
@@ -146,7 +145,7 @@ export class RemoteDatabase extends Caller implements Database {
   async #attempt(): Promise<Socket> {
     const { host, isTls, port } = this.#endpoint;
     const socket = isTls
-      ? builtin('node:tls').connect({ host, port, ...serverNameOf(host) })
+      ? process.getBuiltinModule('node:tls').connect({ host, port, ...serverNameOf(host) })
       : connect({ host, port });
     socket.setNoDelay().setKeepAlive(true, keepAliveMs).unref();
     const giveUp = (): void => void socket.destroy(new Error('The connection timed out'));

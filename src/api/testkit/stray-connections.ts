@@ -12,7 +12,6 @@
  */
 import type { Server, Socket } from 'node:net';
 import { isDatabaseSocket } from '../../host/local-socket.ts';
-import { builtin } from '../../platforms/node/builtin.ts';
 import { ephemeralPortMin, isStartedByTests, redisPort } from './own-servers.ts';
 
 interface Watch {
@@ -64,11 +63,11 @@ export function noteIntendedConnection(host: string, port: number, path?: string
 }
 
 function installed(): Watch | undefined {
-  return Reflect.get(builtin('node:net'), watchKey);
+  return Reflect.get(process.getBuiltinModule('node:net'), watchKey);
 }
 
 function install(): Watch {
-  const net = builtin('node:net');
+  const net = process.getBuiltinModule('node:net');
   const watch: Watch = { own: new Set(portsOfLab()), intended: new Set(), file: undefined };
   Object.defineProperty(net, watchKey, { value: watch });
   net.Server.prototype.listen = new Proxy(net.Server.prototype.listen, {

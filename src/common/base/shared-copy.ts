@@ -27,10 +27,10 @@ type NativeCopy = typeof copyShared;
 let nativeCopy: NativeCopy = () => {};
 let nativeBytesMin = Number.POSITIVE_INFINITY;
 
-/** Makes this thread use `copy` for ranges of at least `bytesMin` bytes. */
-export function useNativeCopy(copy: NativeCopy, bytesMin: number): void {
+/** Makes this thread use `copy` for all ranges that are not empty. */
+export function useNativeCopy(copy: NativeCopy): void {
   nativeCopy = copy;
-  nativeBytesMin = bytesMin;
+  nativeBytesMin = 1;
 }
 
 /** Copies source[start, end) to target[at, …). The ranges may overlap. @hot */

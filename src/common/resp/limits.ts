@@ -83,7 +83,7 @@ export const replyLineBytesMax = 1024 * 1024;
 
 /**
  * The maximum length of a bulk string in a peer's reply. A string of this length fits in a byte
- * array on every Node version.
+ * array on every runtime.
  */
 export const replyBulkBytesMax = 0x7fff_0000;
 

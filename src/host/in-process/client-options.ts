@@ -6,7 +6,6 @@
  */
 
 import type { Socket } from 'node:net';
-import { builtin } from '../../platforms/node/builtin.ts';
 import { afterPromiseJobs, setImmediate } from '../../platforms/node/timers.ts';
 import type { InProcessSocket } from './socket.ts';
 
@@ -91,7 +90,7 @@ export function routeSockets(choose: typeof route): void {
 
 /** Passes the sockets to `path` through `pathRoute`. Returns a function that ends this. */
 export function routePath(path: string, pathRoute: PathRoute): () => void {
-  wrap(builtin('node:net'), ['connect', 'createConnection']);
+  wrap(process.getBuiltinModule('node:net'), ['connect', 'createConnection']);
   pathRoutes.set(path, pathRoute);
   return () => {
     if (pathRoutes.get(path) === pathRoute) pathRoutes.delete(path);
@@ -107,8 +106,8 @@ export function routeNextSocket(open: Open): void {
 }
 
 function wrapAll(): void {
-  wrap(builtin('node:net'), ['connect', 'createConnection']);
-  wrap(builtin('node:tls'), ['connect']);
+  wrap(process.getBuiltinModule('node:net'), ['connect', 'createConnection']);
+  wrap(process.getBuiltinModule('node:tls'), ['connect']);
 }
 
 function wrap(module: object, names: readonly string[]): void {

@@ -11,9 +11,9 @@ export type Enter = (run: () => void) => void;
 /** Returns a context without stores, even if it is called inside one that has some. */
 export function emptyContext(): Enter {
   const resource = new AsyncResource('Starling');
-  // Node has no API for this. It keeps the stores in these properties, by its version.
+  // Node has no API for this. It keeps the stores in one of these properties, by its options.
   for (const key of Object.getOwnPropertySymbols(resource)) {
-    if (/^(?:kResourceStore|context_frame)$/.test(key.description ?? '')) {
+    if (/^(?:kAsyncLocalStorageContext|context_frame)$/.test(key.description ?? '')) {
       Reflect.set(resource, key, undefined);
     }
   }

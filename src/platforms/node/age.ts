@@ -17,7 +17,6 @@ import {
   encryptedPieceBytes,
 } from '../../common/platform/encryption.ts';
 import { Failure } from '../../common/platform/failure.ts';
-import { builtin } from './builtin.ts';
 import { attempt } from './failures.ts';
 
 const version = 'age-encryption.org/v1';
@@ -32,7 +31,7 @@ const secretPrefix = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
 /** Loaded on first use, because most servers encrypt nothing. */
 function crypto(): typeof import('node:crypto') {
-  return builtin('node:crypto');
+  return process.getBuiltinModule('node:crypto');
 }
 
 export const nodeEncryption: Encryption = {

@@ -40,7 +40,7 @@ export function tuneCompilers(): void {
   if (hasMaglev()) setFlagsFromString(tieringFlag);
 }
 
-/** Node.js 24 and later have Maglev on most processors. Without it, TurboFan must not wait. */
+/** Node.js has Maglev on most processors. Without it, TurboFan must not wait. */
 function hasMaglev(): boolean {
   return Reflect.get(process.config?.variables ?? {}, 'v8_enable_maglev') === 1;
 }

@@ -2,7 +2,6 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { resourceLimits } from 'node:worker_threads';
-import { builtin } from './builtin.ts';
 import { monotonicMs } from './timers.ts';
 
 type HeapSize = Pick<HeapInfo, 'used_heap_size' | 'heap_size_limit'> & Partial<HeapInfo>;
@@ -34,7 +33,8 @@ export function heapStatistics(): HeapSize {
  * visits every object, which takes 100 ms for a million.
  */
 function bunStatistics(): HeapSize {
-  const usedBytes = Math.max(0, builtin('bun:jsc').heapSize() - bunBufferBytes());
+  const jsc = process.getBuiltinModule('bun:jsc') as { heapSize(): number };
+  const usedBytes = Math.max(0, jsc.heapSize() - bunBufferBytes());
   return { used_heap_size: usedBytes, heap_size_limit: bunLimitBytes() };
 }
 

@@ -22,7 +22,6 @@ import type {
   RunningProgram,
 } from '../../common/platform/host.ts';
 import { setAddressSpaceLimit } from '../../storage/memory/kernel-memory.ts';
-import { builtin } from './builtin.ts';
 import { collation } from './collation.ts';
 import { trimCHeap } from './direct/system.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
@@ -180,7 +179,7 @@ function runProgram(words: readonly string[], ended: (end: ProgramEnd) => void):
   // `spawn` throws some errors instead of emitting them. For example, it refuses to run a Windows
   // batch file, because the arguments could inject commands.
   const child = attempt(() =>
-    builtin('node:child_process').spawn(unicodeText(path), args.map(unicodeText), {
+    process.getBuiltinModule('node:child_process').spawn(unicodeText(path), args.map(unicodeText), {
       stdio: 'ignore',
     }),
   );

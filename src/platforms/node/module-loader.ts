@@ -13,11 +13,6 @@ const toolchainHint =
   "The server loads the file without the project's aliases and loaders. Bundle the file, or pass " +
   'the module in the modules option (open() then needs inline: true).';
 
-const hints: Readonly<Record<string, string>> = {
-  ERR_REQUIRE_ESM: 'An ES module needs Node.js 20.19, 22.12 or later. Compile it to CommonJS.',
-  ERR_REQUIRE_ASYNC_MODULE: 'A module and its imports must not use top-level await.',
-};
-
 export const nodeModuleLoader: ModuleLoader = (bytePath) => {
   const path = unicodeText(bytePath);
   const text = attempt(() => readFileSync(path, 'latin1'));
@@ -29,20 +24,16 @@ export const nodeModuleLoader: ModuleLoader = (bytePath) => {
     // webpack would try to analyze a direct call.
     return { exports: Reflect.apply(createRequire, undefined, [path])(path), text };
   } catch (error) {
-    return new Failure('EINVAL', byteText(causeOf(path, error)));
+    return new Failure('EINVAL', byteText(causeOf(error)));
   }
 };
 
-function causeOf(path: string, error: unknown): string {
+function causeOf(error: unknown): string {
   const { code = '', message, name, stack } = Object(error) as NodeJS.ErrnoException;
   if (typeof message !== 'string') return 'it threw a value that is not an Error';
   const text = `${name}: ${message.split('\n', 1)[0]}`;
-  const isSyntax = name === 'SyntaxError' || /^ERR_(REQUIRE_ESM|UNKNOWN_FILE_EXT)/.test(code);
-  if (isSyntax && /ts$/i.test(path) && !stripsTypes()) {
-    return (
-      `Node.js ${process.versions.node} cannot run TypeScript. Compile the file to JavaScript, ` +
-      `use Node.js 22.18 or later, or pass the module in the modules option. (${text})`
-    );
+  if (code === 'ERR_REQUIRE_ASYNC_MODULE') {
+    return 'A module and its imports must not use top-level await.';
   }
   if (/TYPESCRIPT_SYNTAX|TYPE_STRIPPING/.test(code) && !code.includes('INVALID')) {
     return `${text}. Compile the file to JavaScript.`;
@@ -54,10 +45,5 @@ function causeOf(path: string, error: unknown): string {
   // A syntax error has its position before the message, and other errors in the first frame.
   const top = String(stack).split(/(?<=^\s+at .*)\n/m, 1)[0];
   const position = /(?:^|[ (])((?:file:|\/|[A-Z]:\\).*:\d+)\)?$/m.exec(top)?.[1];
-  return hints[code] ?? (position === undefined ? text : `${text} (${position})`);
-}
-
-function stripsTypes(): boolean {
-  const { features, versions } = process;
-  return Boolean(Reflect.get(features, 'typescript') || versions.bun || versions.deno);
+  return position === undefined ? text : `${text} (${position})`;
 }

@@ -1,4 +1,4 @@
-/** Compares copying with `memcpy`, as this version of Node provides it, with `Uint8Array.set`. */
+/** Compares copying with `memcpy` with `Uint8Array.set`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {

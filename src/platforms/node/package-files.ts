@@ -4,7 +4,6 @@
  */
 import { failure } from '../../common/platform/failure.ts';
 import type { PackageFiles } from '../../common/platform/package-files.ts';
-import { builtin } from './builtin.ts';
 import { setImmediate } from './timers.ts';
 
 /**
@@ -25,7 +24,7 @@ function bundled(path: string): Uint8Array | undefined {
   const packed = path.endsWith('.gz') ? path : `${path}.gz`;
   if (!Object.hasOwn(files, packed)) return undefined;
   const bytes = Buffer.from(files[packed], 'base64');
-  return packed === path ? bytes : builtin('node:zlib').gunzipSync(bytes);
+  return packed === path ? bytes : process.getBuiltinModule('node:zlib').gunzipSync(bytes);
 }
 
 function packedFiles(): Readonly<Record<string, string>> {

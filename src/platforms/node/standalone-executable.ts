@@ -5,8 +5,8 @@
 
 /** Returns `node:sea` inside a standalone executable, and otherwise undefined. */
 function inside(): typeof import('node:sea') | undefined {
-  const sea = process.getBuiltinModule?.('node:sea');
-  return sea?.isSea?.() === true ? sea : undefined;
+  const sea = process.getBuiltinModule('node:sea');
+  return sea?.isSea() === true ? sea : undefined;
 }
 
 export function isStandaloneExecutable(): boolean {

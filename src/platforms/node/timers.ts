@@ -51,7 +51,7 @@ const [originSeconds] = hrtime();
 
 /**
  * Returns the monotonic time in whole microseconds, from another origin than `monotonicMs`. It is
- * read for every command, and on Node.js 20 `hrtime` is faster than `performance.now`.
+ * read for every command.
  */
 export function monotonicUs(): number {
   const time = hrtime();

@@ -11,7 +11,6 @@ import * as fs from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import { cachedDataVersionTag } from 'node:v8';
-import { builtin } from './builtin.ts';
 
 const filesMax = 8;
 const checksumBytes = 4;
@@ -69,9 +68,7 @@ function readIfIntact(path: string): Buffer | undefined {
 }
 
 function checksumOf(data: Buffer): Buffer {
-  const { crc32, gzipSync } = builtin('node:zlib');
-  // Before Node.js 20.15 and 22.2, only the trailer of gzip provides it.
-  if (crc32 === undefined) return gzipSync(data, { level: 0 }).subarray(-8, -4);
+  const { crc32 } = process.getBuiltinModule('node:zlib');
   const checksum = Buffer.alloc(checksumBytes);
   checksum.writeUInt32LE(crc32(data));
   return checksum;

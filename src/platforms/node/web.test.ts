@@ -53,11 +53,7 @@ const pem = (name: string): string => readFileSync(certificate(name), 'latin1');
 
 async function listen(t: TestContext, server: Server): Promise<number> {
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
-  t.after(() => {
-    // In Node 20.0, `close` of an HTTPS server returns nothing.
-    server.close();
-    server.closeAllConnections();
-  });
+  t.after(() => server.close().closeAllConnections());
   return (server.address() as AddressInfo).port;
 }
 

@@ -7,7 +7,6 @@ import type { RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { type Done, Failure, failure } from '../../common/platform/failure.ts';
 import type { Web, WebAnswer, WebRequest } from '../../common/platform/web.ts';
-import { builtin } from './builtin.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { connectDefaults } from './network/addresses.ts';
 import { proxyFor } from './proxies.ts';
@@ -27,11 +26,11 @@ export const nodeWeb: Omit<Web, 'findBucket'> = {
     sendVia(proxy, request, done);
   },
   digest(bytes) {
-    const crypto = builtin('node:crypto');
+    const crypto = process.getBuiltinModule('node:crypto');
     return crypto.createHash('sha256').update(bytes).digest('hex');
   },
   md5(bytes) {
-    const crypto = builtin('node:crypto');
+    const crypto = process.getBuiltinModule('node:crypto');
     const digest = attempt(() => crypto.createHash('md5').update(bytes).digest('base64'));
     return digest instanceof Failure ? undefined : digest;
   },
@@ -106,7 +105,10 @@ function start(
 }
 
 function open(url: URL, options: RequestOptions, end: (failure: Failure) => void): ClientRequest {
-  const client = builtin(url.protocol === 'https:' ? 'node:https' : 'node:http');
+  const client =
+    url.protocol === 'https:'
+      ? process.getBuiltinModule('node:https')
+      : process.getBuiltinModule('node:http');
   const agent = agents.get(url.protocol) ?? new client.Agent({ keepAlive: true, timeout: 5000 });
   agents.set(url.protocol, agent);
   // Without `servername`, Node would check the certificate against the Host header. That header
@@ -135,7 +137,7 @@ function parseProxy(proxy: string): { url: URL; headers: Readonly<Record<string,
 
 function tlsOver(socket: Duplex, target: URL, ca: string | undefined): Duplex {
   const host = target.hostname.replace(/^\[|\]$/g, '');
-  const tls = builtin('node:tls');
+  const tls = process.getBuiltinModule('node:tls');
   return tls.connect({ socket, host, servername: sniOf(target), ca }).setTimeout(silenceMsMax);
 }
 

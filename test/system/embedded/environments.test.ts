@@ -48,12 +48,11 @@ test('open fails after timeoutMs if an inline owner waits for this process', asy
   );
 });
 
-/** Permits only `code` and `directory`. The flags differ between versions of Node.js. */
+/** Permits only `code` and `directory`. */
 function permitting(directory: string, code = shipped): string[] {
-  const has = (flag: string): boolean => process.allowedNodeEnvironmentFlags.has(flag);
   return [
-    has('--permission') ? '--permission' : '--experimental-permission',
-    ...['--allow-net'].filter(has),
+    '--permission',
+    '--allow-net',
     `--allow-fs-read=${join(code, '*')}`,
     ...['read', 'write'].map((use) => `--allow-fs-${use}=${join(directory, '*')}`),
   ];

@@ -10,7 +10,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
 import { splitOption } from '../../../database/engine/config/split-args.ts';
-import { builtin } from '../../../platforms/node/builtin.ts';
 import { bothLoopbacks } from '../live/ipv6-loopback.ts';
 import { restVariables } from '../live/rest-endpoint.ts';
 import { type ControlPort, openControlPort } from './lab-control.ts';
@@ -110,7 +109,7 @@ function variablesOf(lab: Lab, control: ControlPort): NodeJS.ProcessEnv {
 }
 
 function start([program, ...args]: readonly string[], env: NodeJS.ProcessEnv): ChildProcess {
-  const { spawn } = builtin('node:child_process');
+  const { spawn } = process.getBuiltinModule('node:child_process');
   if (process.platform !== 'win32') return spawn(program, args, { env, stdio: 'inherit' });
   // On Windows npm and similar programs are batch files, which only the shell can start.
   const quoted = [program, ...args].map((word) =>

@@ -3,8 +3,8 @@
  * Those of `Math` are compiled C, whose last bit depends on whether the CPU fuses a multiplication
  * with an addition. JavaScript's own operators never do.
  *
- * (1) The approximations and their order of operations are those of fdlibm, which Node.js 20 uses
- *     on x64. Logs that were written there replay to the same values, so do not rearrange them.
+ * (1) The approximations and their order of operations are those of fdlibm, with which stored
+ *     logs were computed. They must replay to the same values, so do not rearrange the operations.
  *     The copyright notice of fdlibm is in `scripts/bundle/notices.ts`.
  */
 

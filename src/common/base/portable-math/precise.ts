@@ -1,6 +1,6 @@
 /**
  * Powers, exponentials and logarithms that nearly always equal those of glibc, and so those of
- * Redis on Linux. V8's own can be wrong in the last bit: on Node.js 20, `10 ** -4` is not 0.0001.
+ * Redis on Linux. V8's own can be wrong in the last bit.
  *
  * Like glibc, these functions compute about 68 bits and round once. An intermediate value is the
  * sum of two doubles, a *high* and a much smaller *low* part. `power.ts` rounds correctly in every

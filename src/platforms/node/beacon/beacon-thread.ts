@@ -10,7 +10,6 @@ import type { SecureContextOptions } from 'node:tls';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { BeaconPlan, BeaconTarget } from '../../../common/platform/beacon.ts';
 import type { TcpEndpoint } from '../../../common/platform/network.ts';
-import { builtin } from '../builtin.ts';
 import { clientChecks } from '../network/tls-client.ts';
 import { clearTimeout, dateNow, monotonicMs, setTimeout } from '../timers.ts';
 
@@ -119,11 +118,13 @@ class Signaler {
 /** Prepares TLS in advance, because that takes longer than a period. */
 function dialer({ plan, tls }: BeaconOrder): Dial {
   const usesTls = plan.targets.some(({ to }) => to.isTls === true);
-  const secureContext = usesTls ? builtin('node:tls').createSecureContext(tls) : undefined;
+  const secureContext = usesTls
+    ? process.getBuiltinModule('node:tls').createSecureContext(tls)
+    : undefined;
   return ({ from, host, isTls, port }) => {
     const options = { host, port, ...(from === undefined ? {} : { localAddress: from }) };
     return isTls === true
-      ? builtin('node:tls').connect({ ...options, ...clientChecks, secureContext })
+      ? process.getBuiltinModule('node:tls').connect({ ...options, ...clientChecks, secureContext })
       : connect(options);
   };
 }

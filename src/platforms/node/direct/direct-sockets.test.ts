@@ -1,6 +1,6 @@
 /**
  * Tests direct sockets, which are served by direct system calls. On runtimes that lack them, it
- * tests the fallback instead. Node 26 on Linux must have them. If the kernel forbids io_uring, the
+ * tests the fallback instead. Node on Linux must have them. If the kernel forbids io_uring, the
  * io_uring tests use the aio backend, so that backend is tested twice.
  */
 import assert from 'node:assert/strict';
@@ -28,8 +28,7 @@ import { nodeTrial } from '../trial.conformance.ts';
 import { Turn } from '../turn.ts';
 
 const isNode = !('bun' in process.versions || 'deno' in process.versions);
-const isExpected =
-  isNode && process.platform === 'linux' && Number.parseInt(process.versions.node, 10) >= 26;
+const isExpected = isNode && process.platform === 'linux';
 const host = '127.0.0.1';
 const ignoring = { received() {}, drained() {}, closed() {} };
 

@@ -181,7 +181,7 @@ function withFfi<T>(use: (ffi: Ffi) => T): T | undefined {
   // Suppress Node's warning that `node:ffi` is experimental, since an operator cannot act on it.
   process.emitWarning = () => {};
   try {
-    const ffi = process.getBuiltinModule?.('node:ffi') as Ffi | undefined;
+    const ffi = process.getBuiltinModule('node:ffi') as Ffi | undefined;
     return ffi === undefined ? undefined : use(ffi);
   } catch {
     return undefined;

@@ -3,7 +3,6 @@
  * `vm` context, with a `require` that compiles every module again.
  */
 import { readFileSync } from 'node:fs';
-import { Module } from 'node:module';
 import { type Context, isContext, runInThisContext, Script } from 'node:vm';
 
 interface Sandbox {
@@ -22,9 +21,7 @@ export function findSandbox(): Sandbox | undefined {
   try {
     // Despite its name, this function always uses the thread's main context.
     const outer: NodeJS.Process = runInThisContext('process');
-    // Before Node.js 20.16 and 22.3, only Jest's module class leads to Node's, which it extends.
-    const real = outer.getBuiltinModule?.('node:module') ?? Object.getPrototypeOf(Module);
-    const requireOutside = Reflect.apply(real.createRequire, undefined, [outer.execPath]);
+    const requireOutside = outer.getBuiltinModule('node:module').createRequire(outer.execPath);
     const context = ownContext();
     return isContext(context) ? { context, requireOutside } : undefined;
   } catch {

@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import type { Http, HttpAddress, HttpSite } from '../../../common/platform/http.ts';
 import type { Listening } from '../../../common/platform/network.ts';
-import { failureOf } from '../failures.ts';
+import { attempt, failureOf } from '../failures.ts';
 import type { Tls } from '../network/tls.ts';
 import { setImmediate } from '../timers.ts';
 import { HttpConnections } from './connections.ts';
@@ -29,19 +29,15 @@ export function nodeHttp(options: HttpOptions): Http {
     listen(at, site, done) {
       // Deferred, because one CONFIG SET may set the port first and the certificate afterwards.
       setImmediate(() => {
-        createServer(at, options).then(
-          (server) => serve(server, { at, site, options }, done),
-          (error) => done(failureOf(error)),
-        );
+        const server = attempt(() => createServer(at, options));
+        if (server instanceof Failure) done(server);
+        else serve(server, { at, site, options }, done);
       });
     },
   };
 }
 
-async function createServer(
-  { isTls }: HttpAddress,
-  { limits = httpLimits, tls }: HttpOptions,
-): Promise<Server> {
+function createServer({ isTls }: HttpAddress, { limits = httpLimits, tls }: HttpOptions): Server {
   const settings = {
     maxHeaderSize: limits.headBytesMax,
     requestTimeout: limits.idleMsMax,
@@ -50,12 +46,8 @@ async function createServer(
     // Hand-written health checks often omit the Host header.
     requireHostHeader: false,
   };
-  // Try both: `getBuiltinModule` needs Node 20.16, and some test runners lack `import()`.
-  if (!isTls) {
-    const http = process.getBuiltinModule?.('node:http') ?? (await import('node:http'));
-    return http.createServer(settings);
-  }
-  const https = process.getBuiltinModule?.('node:https') ?? (await import('node:https'));
+  if (!isTls) return process.getBuiltinModule('node:http').createServer(settings);
+  const https = process.getBuiltinModule('node:https');
   let used = tls();
   if (used === undefined) throw new Failure('EPROTO', 'TLS is not configured');
   const server = https.createServer({ ...settings, ...used.serverParts.options });

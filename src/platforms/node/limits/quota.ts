@@ -1,6 +1,6 @@
 /**
- * Reads the limits of a container or a systemd unit from cgroup v1 or v2. Older versions of Node
- * ignore some of them. A missing limit is returned as infinity.
+ * Reads the limits of a container or a systemd unit from cgroup v1 or v2. The runtime does not
+ * report all of them. A missing limit is returned as infinity.
  */
 import type { TextOf } from './kernel-text.ts';
 

@@ -13,7 +13,6 @@ import type { Disk } from '../../../common/platform/disk.ts';
 import { DiskMount } from '../../../common/platform/disk-mount.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import type { Mount, MountListener } from '../../../common/platform/mount.ts';
-import { builtin } from '../builtin.ts';
 import { attempt } from '../failures.ts';
 import { mountHelperArguments } from '../job-code.ts';
 import { hasThreadsForHelper } from '../limits/low-limits.ts';
@@ -193,7 +192,7 @@ function spawnHelper(): ChildProcess | undefined {
   if (!hasThreadsForHelper()) return undefined;
   const args = isOwn ? [helperOption] : [...nodeFlags, ...mountHelperArguments()];
   const helper = attempt(() =>
-    builtin('node:child_process').spawn(process.execPath, args, {
+    process.getBuiltinModule('node:child_process').spawn(process.execPath, args, {
       cwd: parse(process.execPath).root,
       env: { ...process.env, NODE_OPTIONS: '', UV_THREADPOOL_SIZE: '12' },
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],

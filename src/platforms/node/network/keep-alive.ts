@@ -1,9 +1,6 @@
 /**
  * TCP keepalive settings, as in Redis: after the idle time, the kernel sends 3 probes at intervals
  * of a third of the idle time.
- *
- * The probe interval and count can be set only in Node 26 and later. Earlier versions set only the
- * idle time, and libuv then configures 10 probes, 1 s apart.
  */
 export const keepAliveProbes = 3;
 

@@ -131,9 +131,8 @@ export class SocketConnection implements Connection {
 
   setKeepAlive(seconds: number): void {
     if (this.remote.kind !== 'tcp') return;
-    const set = this.socket.setKeepAlive as (...args: (boolean | number)[]) => Socket;
     const everyMs = probeSeconds(seconds) * 1000;
-    set.call(this.socket, seconds > 0, seconds * 1000, everyMs, keepAliveProbes);
+    this.socket.setKeepAlive(seconds > 0, seconds * 1000, everyMs, keepAliveProbes);
   }
 
   end(): void {

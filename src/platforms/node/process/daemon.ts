@@ -8,7 +8,6 @@
  */
 import { Failure } from '../../../common/platform/failure.ts';
 import type { Host } from '../../../common/platform/host.ts';
-import { builtin } from '../builtin.ts';
 import { failureOf } from '../failures.ts';
 import { isStandaloneExecutable } from '../standalone-executable.ts';
 
@@ -35,7 +34,7 @@ export function daemonizer(directory: string): Host['daemonize'] {
     const [words, asName] = isStandaloneExecutable()
       ? [args, { argv0: name }]
       : [[...process.execArgv, name, ...args], {}];
-    const child = builtin('node:child_process').spawn(process.execPath, words, {
+    const child = process.getBuiltinModule('node:child_process').spawn(process.execPath, words, {
       ...asName,
       cwd: directory,
       detached: true,
