@@ -23,6 +23,7 @@
  *     bundled into an application.
  * (2) Each file is replaced atomically, so running programs and concurrent builds never see a
  *     partly written file.
+ * (3) Whatever needs Node.js first checks its version (`bundle/node-check.ts`).
  */
 import { hash, randomUUID } from 'node:crypto';
 import {
@@ -45,6 +46,7 @@ import { deferredImports, withoutTypeImplementations } from './bundle/deferred.t
 import { dropInFiles } from './bundle/drop-in.ts';
 import { embeddedFiles, makeEmbeddedCache } from './bundle/embedded.ts';
 import { LabBundle } from './bundle/lab.ts';
+import { nodeCheck, withNodeCheck } from './bundle/node-check.ts';
 import { noticesFile, thirdPartyNotices } from './bundle/notices.ts';
 import { presetFiles } from './bundle/presets.ts';
 import { plainPrivateNames } from './bundle/private-names.ts';
@@ -125,7 +127,7 @@ function digestOfInputs(): string {
 async function bundle(): Promise<void> {
   // Less garbage collection in esbuild saves a fifth of its time.
   process.env.GOGC ??= '400';
-  const labBundle = new LabBundle(sources, shipped);
+  const labBundle = new LabBundle(sources, { ...shipped, ...withNodeCheck('library') });
   const [threads, lab, consoleScript] = await Promise.all([
     threadPrograms(sources, common),
     labBundle.make('./main.cjs'),
@@ -246,6 +248,7 @@ function programsEndingIn(ending: string, plugins: Plugin[]): Promise<Built> {
   const names = Object.keys(programs).filter((name) => programs[name].endsWith(`${name}${ending}`));
   return build({
     ...shipped,
+    ...withNodeCheck('program'),
     minifySyntax: true,
     format: 'cjs',
     entryPoints: Object.fromEntries(
@@ -309,6 +312,7 @@ async function loaderOf(script: string, parts: readonly string[]): Promise<Outpu
   const rows = parts.map((name) => `'${name}': () => require('${name}'),`).join('\n');
   const { outputFiles } = await build({
     ...common,
+    ...withNodeCheck('library'),
     format: 'cjs',
     stdin: {
       contents: `
@@ -335,6 +339,7 @@ function moduleFor(script: string, parts: readonly string[]): string {
   return `${imports}import make from './${script}';
 import files from './${pageScript}';
 
+${nodeCheck('library')}
 const parts = {
 ${rows}};
 export default make((name) => parts[name], '', () => files);

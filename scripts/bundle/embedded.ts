@@ -19,6 +19,7 @@ import { deflateRaw } from 'node:zlib';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { declarationsOf } from './declarations.ts';
 import { deferredImports } from './deferred.ts';
+import { withNodeCheck } from './node-check.ts';
 import { plainPrivateNames } from './private-names.ts';
 
 export interface EmbeddedParts {
@@ -42,6 +43,7 @@ export async function embeddedFiles(parts: EmbeddedParts): Promise<Record<string
   const forms = Object.entries(locators).map(async ([name, locator]) => {
     const { outputFiles } = await build({
       ...parts.options,
+      ...withNodeCheck('library'),
       format: name.endsWith('.cjs') ? 'cjs' : 'esm',
       entryPoints: [join(parts.sources, 'api', 'embedded', 'index.ts')],
       minifyWhitespace: true,
