@@ -101,7 +101,7 @@ async function measureRows(server: string, shape: string): Promise<void> {
     isReusable = !options.fresh && !situation.isFinal;
     const result = await measure(cache, situation);
     const row = `${situation.title} (${shape})`;
-    results.set(row, (results.get(row) ?? new Map()).set(server, result));
+    results.getOrInsert(row, new Map()).set(server, result);
     console.error([row, server, ...result.cells].join(' | '));
   }
   await cache?.stop();

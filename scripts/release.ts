@@ -8,7 +8,14 @@
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdtempDisposableSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -69,32 +76,29 @@ function main(): void {
   for (const warning of allowsOldNode ? [] : checkNodePins(pins)) console.warn(warning);
 
   const commit = git(root, 'rev-parse', 'HEAD');
-  const clone = mkdtempSync(join(tmpdir(), 'starling-release-'));
-  try {
-    console.log(`Building ${name} ${starlingVersion} from commit ${commit}`);
-    git(root, 'clone', '--quiet', '--no-checkout', '--config', 'core.autocrlf=false', root, clone);
-    git(clone, 'checkout', '--quiet', '--detach', commit);
-    npm(clone, 'ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund');
-    npm(clone, 'run', 'bundle');
+  using scratch = mkdtempDisposableSync(join(tmpdir(), 'starling-release-'));
+  const clone = scratch.path;
+  console.log(`Building ${name} ${starlingVersion} from commit ${commit}`);
+  git(root, 'clone', '--quiet', '--no-checkout', '--config', 'core.autocrlf=false', root, clone);
+  git(clone, 'checkout', '--quiet', '--detach', commit);
+  npm(clone, 'ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund');
+  npm(clone, 'run', 'bundle');
 
-    console.log('Building the executables');
-    const built = join(clone, 'dist', 'executables');
-    const script = join(clone, 'scripts', 'executables.ts');
-    execFileSync(process.execPath, [script, ...platforms], {
-      stdio: ['ignore', 'ignore', 'inherit'],
-    });
-    if (pins.some((each) => each.name.startsWith('linux'))) npm(clone, 'run', 'deb');
-    packAs(clone, name, built);
-    const checksums = checksumsOf(built);
-    writeFileSync(join(built, checksumsFile), checksums);
+  console.log('Building the executables');
+  const built = join(clone, 'dist', 'executables');
+  const script = join(clone, 'scripts', 'executables.ts');
+  execFileSync(process.execPath, [script, ...platforms], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  if (pins.some((each) => each.name.startsWith('linux'))) npm(clone, 'run', 'deb');
+  packAs(clone, name, built);
+  const checksums = checksumsOf(built);
+  writeFileSync(join(built, checksumsFile), checksums);
 
-    const output = join(root, 'dist', 'release');
-    rmSync(output, { recursive: true, force: true });
-    cpSync(built, output, { recursive: true });
-    console.log(`${checksums}The release files are in ${output}`);
-  } finally {
-    rmSync(clone, { recursive: true, force: true });
-  }
+  const output = join(root, 'dist', 'release');
+  rmSync(output, { recursive: true, force: true });
+  cpSync(built, output, { recursive: true });
+  console.log(`${checksums}The release files are in ${output}`);
 }
 
 if (import.meta.main) {

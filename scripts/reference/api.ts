@@ -66,7 +66,7 @@ export function moduleBlocks(source: string): string[] {
     const [, kind, name] = /^(function|const|class|interface|type) (\w+)/.exec(declaration) ?? [];
     if (name === undefined) throw new Error(`The API reference cannot show: ${text}`);
     const named = kind === 'interface' || kind === 'type' ? types : values;
-    named.set(name, [...(named.get(name) ?? []), { doc, text: declaration }]);
+    named.getOrInsert(name, []).push({ doc, text: declaration });
   }
   // The suffix keeps the anchors of `sortedSet` and `SortedSet` apart.
   const link = (name: string): string => `[${name}](#${name.toLowerCase()}-type)`;

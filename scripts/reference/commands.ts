@@ -69,7 +69,7 @@ export async function commandsPage(): Promise<string> {
     const needsReply = isOwn(name, command) && !name.endsWith(' HELP');
     assert(!needsReply || replies.has(name), `add ${name} to ${repliesPath}`);
     const blocks = [...entry(name, command), replies.get(name) ?? ''];
-    groups.set(title, [...(groups.get(title) ?? []), ...blocks]);
+    groups.getOrInsert(title, []).push(...blocks);
   }
   const own = commands.filter((named) => isOwn(...named)).map(([name]) => linkTo(name));
   return page('Commands', 'the `rows.ts` and `docs.ts` files of the command families', [

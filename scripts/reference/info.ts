@@ -36,7 +36,7 @@ function unmeasuredRow({ fields, is, reason }: Unmeasured): string[] {
   for (const field of fields) {
     const at = field.lastIndexOf(' ');
     const report = field.slice(0, at).replace('db*', 'keyspace');
-    reports.set(report, [...(reports.get(report) ?? []), code(field.slice(at + 1))]);
+    reports.getOrInsert(report, []).push(code(field.slice(at + 1)));
   }
   const lists = [...reports].map(([report, names]) => `${report}: ${names.join(', ')}`);
   return [lists.join('. '), is, reason];

@@ -6,10 +6,9 @@ import { execFileSync } from 'node:child_process';
 import {
   copyFileSync,
   cpSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readdirSync,
   readFileSync,
-  rmSync,
   writeFileSync,
 } from 'node:fs';
 import { isBuiltin } from 'node:module';
@@ -32,31 +31,28 @@ export function npm(directory: string, ...args: readonly string[]): void {
 /** Writes the tarball and the license notices to `output`, and returns the tarball's path. */
 export function packAs(root: string, name: string, output: string): string {
   checkPackageName(name);
-  const staged = mkdtempSync(join(tmpdir(), 'starling-pack-'));
-  try {
-    const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-    // A code cache fits only the exact Node.js version and platform of this machine.
-    const filter = (path: string): boolean => !/\.(?:vitepress|cache)$/.test(path);
-    for (const path of [...manifest.files, 'README.md', 'LICENSE']) {
-      if (!path.startsWith('!'))
-        cpSync(join(root, path), join(staged, path), { recursive: true, filter });
-    }
-    renameInDocuments(staged, name);
-    copyFileSync(join(staged, 'dist', 'package', noticesFile), join(output, noticesFile));
-
-    for (const key of ['private', 'scripts', 'devDependencies']) delete manifest[key];
-    manifest.name = name;
-    // `npx NAME` runs the program that has the package's name.
-    if (!name.startsWith('@')) manifest.bin[name] ??= manifest.bin.starling;
-    writeFileSync(join(staged, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-
-    npm(staged, 'pack', '--loglevel=error');
-    const tarball = readdirSync(staged).find((file) => file.endsWith('.tgz'))!;
-    copyFileSync(join(staged, tarball), join(output, tarball));
-    return join(output, tarball);
-  } finally {
-    rmSync(staged, { recursive: true, force: true });
+  using scratch = mkdtempDisposableSync(join(tmpdir(), 'starling-pack-'));
+  const staged = scratch.path;
+  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  // A code cache fits only the exact Node.js version and platform of this machine.
+  const filter = (path: string): boolean => !/\.(?:vitepress|cache)$/.test(path);
+  for (const path of [...manifest.files, 'README.md', 'LICENSE']) {
+    if (!path.startsWith('!'))
+      cpSync(join(root, path), join(staged, path), { recursive: true, filter });
   }
+  renameInDocuments(staged, name);
+  copyFileSync(join(staged, 'dist', 'package', noticesFile), join(output, noticesFile));
+
+  for (const key of ['private', 'scripts', 'devDependencies']) delete manifest[key];
+  manifest.name = name;
+  // `npx NAME` runs the program that has the package's name.
+  if (!name.startsWith('@')) manifest.bin[name] ??= manifest.bin.starling;
+  writeFileSync(join(staged, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+
+  npm(staged, 'pack', '--loglevel=error');
+  const tarball = readdirSync(staged).find((file) => file.endsWith('.tgz'))!;
+  copyFileSync(join(staged, tarball), join(output, tarball));
+  return join(output, tarball);
 }
 
 function renameInDocuments(directory: string, name: string): void {

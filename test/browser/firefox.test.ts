@@ -58,8 +58,7 @@ test('the library works in Firefox, in a page and in a worker', { skip }, async 
     'worker.js': `importScripts('browser-script.js');
       (${smoke})(Starling.open).catch(String).then((results) => postMessage(results));`,
   });
-  let report = (_results: unknown): void => {};
-  const reported = new Promise((resolve) => (report = resolve));
+  const { promise: reported, resolve: report } = Promise.withResolvers<unknown>();
   const url = await listen(t, (request, response) => {
     if (request.url === '/results') report(json(request).finally(() => response.end()));
     else serve(request, response);

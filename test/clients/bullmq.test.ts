@@ -72,20 +72,17 @@ class Fixture {
 /** Collects values. `isFull` resolves when there are `count` of them. */
 class Record<Value> {
   readonly values: Value[] = [];
-  readonly isFull: Promise<void>;
+  readonly #full = Promise.withResolvers<void>();
+  readonly isFull = this.#full.promise;
   readonly #count: number;
-  #done = (): void => {};
 
   constructor(count: number) {
     this.#count = count;
-    this.isFull = new Promise((done) => {
-      this.#done = done;
-    });
   }
 
   add(value: Value): void {
     this.values.push(value);
-    if (this.values.length === this.#count) this.#done();
+    if (this.values.length === this.#count) this.#full.resolve();
   }
 }
 

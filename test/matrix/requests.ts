@@ -145,7 +145,7 @@ function byCommand(rows: readonly Row[], isSafe: Template['isSafe']): Map<Entry,
     const length = /^(\S+ )?\(/.test(text) ? 150 : 12;
     const drawn = Array.from({ length }, () => template.draw(prng)).filter(isSafe);
     for (const entry of new Set(drawn.map(entryOf))) {
-      if (entry !== undefined) found.set(entry, [...(found.get(entry) ?? []), template]);
+      if (entry !== undefined) found.getOrInsert(entry, []).push(template);
     }
   }
   return found;

@@ -31,12 +31,10 @@ export async function startLocalServer(plan: LocalServerPlan): Promise<LocalServ
 function host(plan: LocalServerPlan, port: number): Promise<LocalServer> {
   const resources = new Resources();
   let running: Server | undefined;
-  let end = (): void => {};
-  const left = new Promise<void>((resolve) => {
-    end = () => {
-      if (!resources.isOver) resources.stop(resolve);
-    };
-  });
+  const { promise: left, resolve: leave } = Promise.withResolvers<void>();
+  const end = (): void => {
+    if (!resources.isOver) resources.stop(leave);
+  };
   const real = guestPlatform({
     directory: guestDirectory(),
     keepsProcess: true,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -44,22 +44,18 @@ test('lines that only resemble them are saved', () => {
 });
 
 test('the file keeps the last 100 lines, without repeats or secrets, for its owner only', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'starling-history-'));
-  const file = join(directory, 'history');
-  try {
-    const history = new History(file);
-    for (let i = 0; i < 120; i++) history.add(`get ${i}`);
-    history.add('get 119');
-    history.add('3 auth secret');
-    const lines = readFileSync(file, 'utf8').trimEnd().split('\n');
-    assert.equal(lines.length, 100);
-    assert.equal(lines[0], 'get 20');
-    assert.equal(lines[99], 'get 119');
-    assert.equal(statSync(file).mode & 0o777, 0o600);
-    assert.equal(new History(file).newestFirst[0], 'get 119');
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'starling-history-'));
+  const file = join(directory.path, 'history');
+  const history = new History(file);
+  for (let i = 0; i < 120; i++) history.add(`get ${i}`);
+  history.add('get 119');
+  history.add('3 auth secret');
+  const lines = readFileSync(file, 'utf8').trimEnd().split('\n');
+  assert.equal(lines.length, 100);
+  assert.equal(lines[0], 'get 20');
+  assert.equal(lines[99], 'get 119');
+  assert.equal(statSync(file).mode & 0o777, 0o600);
+  assert.equal(new History(file).newestFirst[0], 'get 119');
 });
 
 test('a history without a file, or one that cannot be written, works in memory', () => {

@@ -8,7 +8,7 @@
  */
 import assert from 'node:assert/strict';
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -44,31 +44,27 @@ function comparable(output: string): string[] {
 const isMissing = spawnSync('lua5.1', ['-v']).error !== undefined;
 
 test('random programs print the same as with PUC Lua 5.1', { skip: isMissing }, () => {
-  const directory = mkdtempSync(join(tmpdir(), 'starling-lua-'));
-  const file = join(directory, 'program.lua');
-  try {
-    for (let seed = firstSeed; seed < firstSeed + programs; seed++) {
-      const hasCoroutines = seed % 2 === 0;
-      const text = new ProgramWriter(new Prng(seed), hasCoroutines).program(functionsPerProgram);
-      writeFileSync(file, text, 'latin1');
-      const peer = runByPeer(file);
-      assert.equal(peer.status, 0, `lua5.1 runs the program of seed ${seed}: ${peer.stderr}`);
-      const expected = comparable(peer.stdout);
-      for (const mode of runModes) {
-        const { output, pauseCount, stopped } = print(text, file, mode);
-        assert.equal(pauseCount > functionsPerProgram, mode.pauses);
-        const found = comparable(output);
-        const at = expected.findIndex((line, i) => line !== found[i]);
-        assert.equal(
-          found[at],
-          expected[at],
-          `seed ${seed}, ${JSON.stringify(mode)}, line ${at + 1}`,
-        );
-        assert.deepEqual([found.length, stopped], [expected.length, undefined], `seed ${seed}`);
-      }
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'starling-lua-'));
+  const file = join(directory.path, 'program.lua');
+  for (let seed = firstSeed; seed < firstSeed + programs; seed++) {
+    const hasCoroutines = seed % 2 === 0;
+    const text = new ProgramWriter(new Prng(seed), hasCoroutines).program(functionsPerProgram);
+    writeFileSync(file, text, 'latin1');
+    const peer = runByPeer(file);
+    assert.equal(peer.status, 0, `lua5.1 runs the program of seed ${seed}: ${peer.stderr}`);
+    const expected = comparable(peer.stdout);
+    for (const mode of runModes) {
+      const { output, pauseCount, stopped } = print(text, file, mode);
+      assert.equal(pauseCount > functionsPerProgram, mode.pauses);
+      const found = comparable(output);
+      const at = expected.findIndex((line, i) => line !== found[i]);
+      assert.equal(
+        found[at],
+        expected[at],
+        `seed ${seed}, ${JSON.stringify(mode)}, line ${at + 1}`,
+      );
+      assert.deepEqual([found.length, stopped], [expected.length, undefined], `seed ${seed}`);
     }
-  } finally {
-    rmSync(directory, { recursive: true });
   }
 });
 
@@ -92,20 +88,16 @@ debug.sethook()
 io.stdout:write(table.concat(lines, ' '))`;
 
 test('line events match those of PUC Lua 5.1', { skip: isMissing }, () => {
-  const directory = mkdtempSync(join(tmpdir(), 'starling-lua-'));
-  const [hook, file] = ['hook.lua', 'program.lua'].map((name) => join(directory, name));
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'starling-lua-'));
+  const [hook, file] = ['hook.lua', 'program.lua'].map((name) => join(directory.path, name));
   writeFileSync(hook, hooking);
-  try {
-    for (let seed = firstSeed; seed < firstSeed + programs; seed++) {
-      const text = new ProgramWriter(new Prng(seed), true).program(linedFunctions);
-      writeFileSync(file, text, 'latin1');
-      const peer = runByPeer(hook, file);
-      for (const pauses of [false, true]) {
-        assert.equal(linesOf(text, file, pauses), peer.stdout, `seed ${seed}`);
-      }
+  for (let seed = firstSeed; seed < firstSeed + programs; seed++) {
+    const text = new ProgramWriter(new Prng(seed), true).program(linedFunctions);
+    writeFileSync(file, text, 'latin1');
+    const peer = runByPeer(hook, file);
+    for (const pauses of [false, true]) {
+      assert.equal(linesOf(text, file, pauses), peer.stdout, `seed ${seed}`);
     }
-  } finally {
-    rmSync(directory, { recursive: true });
   }
 });
 

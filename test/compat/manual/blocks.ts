@@ -118,7 +118,7 @@ export function outputPattern(command: Command, localize: (text: string) => stri
   const lines = command.shown.map((line) => {
     if (line === '...') return '(?:.*\\n)*';
     const literals = localize(command.varies ? line.replace(example, '...') : line).split('...');
-    return `${literals.map((text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('.*')}\\n`;
+    return `${literals.map(RegExp.escape).join('.*')}\\n`;
   });
   return new RegExp(`^${lines.join('')}${command.background ? '' : '$'}`);
 }

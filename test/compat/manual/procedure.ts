@@ -57,5 +57,5 @@ function tokenPattern(token: string): string {
   if (token === exampleId) return '(?<id>[0-9a-f]+)';
   if (/^\d{4,}$/.test(token)) return '\\d+';
   if (/^(?:[0-9a-f]{8}|\d{4}-\d\d-)/.test(token)) return '\\S+';
-  return token.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  return RegExp.escape(token);
 }

@@ -82,7 +82,7 @@ export function valuesOf(runs: readonly Run[]): Map<string, Set<Figure['value']>
   const values = new Map<string, Set<Figure['value']>>();
   for (const { now } of runs.flatMap((run) => [...run.values()])) {
     for (const { field, value } of now.values()) {
-      values.set(field, (values.get(field) ?? new Set()).add(value));
+      values.getOrInsert(field, new Set()).add(value);
     }
   }
   return values;

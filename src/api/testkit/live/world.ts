@@ -148,10 +148,8 @@ export class World {
 
   async #alone<Result>(work: () => Promise<Result>): Promise<Result> {
     const before = this.#passing;
-    let done = (): void => {};
-    this.#passing = new Promise((resolve) => {
-      done = resolve;
-    });
+    const { promise, resolve: done } = Promise.withResolvers<void>();
+    this.#passing = promise;
     await before;
     const { time } = this;
     this.isPassing = true;

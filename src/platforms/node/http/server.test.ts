@@ -161,10 +161,7 @@ test('pipelined requests are handled one at a time, and their number is limited'
  * written yet, and the client.
  */
 async function pending(t: TestContext): Promise<[HttpReply, RawClient]> {
-  let take = (_: HttpReply): void => {};
-  const reply = new Promise<HttpReply>((done) => {
-    take = done;
-  });
+  const { promise: reply, resolve: take } = Promise.withResolvers<HttpReply>();
   const client = new RawClient(await serve(t, { handle: (_, one) => take(one) }));
   client.socket.write('GET /events HTTP/1.1\r\n\r\n');
   return [await reply, client];
