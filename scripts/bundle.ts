@@ -99,9 +99,13 @@ function shippedPrograms(): PackageFile['bin'] {
 
 let built: Promise<void> | undefined;
 
-/** Builds the package unless it is up to date. A process checks that only once. */
+/**
+ * Builds the package unless it is up to date. A process checks that only once, and a test
+ * not at all if its runner has.
+ */
 export function bundleIfOld(): Promise<void> {
   built ??= (async () => {
+    if (process.env.STARLING_BUNDLED === root) return;
     const inputs = digestOfInputs();
     if (existsSync(target) && existsSync(finished) && readFileSync(finished, 'utf8') === inputs)
       return;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, test } from 'node:test';
-import { countCases, countSeeds, countSuite, countTests, type SuiteFiles } from './ci-summary.ts';
+import { countCases, countSuite, countTests, type SuiteFiles } from './ci-summary.ts';
 
 describe('the totals of node --test', () => {
   test('are read in both formats', () => {
@@ -50,9 +50,7 @@ describe('skipped tests', () => {
       const { NODE_TEST_CONTEXT: _, FORCE_COLOR: __, ...env } = process.env;
       const args = [`--test-reporter=${reporter}`, '-e', program];
       const log = spawnSync(process.execPath, args, { env, encoding: 'utf8' }).stdout;
-      // The spec output of the first releases of Node 20 omits the reason.
-      const reason = reporter === 'tap' || log.includes('no Wine') ? ' (no Wine)' : '';
-      const notes = [`unexpected skip: needs Wine${reason}`];
+      const notes = ['unexpected skip: needs Wine (no Wine)'];
       assert.deepEqual(countTests(log, 0, ['nested #1']), {
         passed: 1,
         failed: 1,
@@ -67,24 +65,6 @@ describe('skipped tests', () => {
   test('fail if the log counts them without naming them', () => {
     assert.equal(countTests('# pass 3\n# fail 0\n# skipped 2\n', 0).failed, 2);
   });
-});
-
-test('every simulated world counts, and a run that died is a failure', () => {
-  const log =
-    '2 clusters, 0 failed: 1 elections\nseed 3\nviolation of I1: two\n5 seeds, 1 failed\n';
-  const notes = ['seed 3', 'violation of I1: two'];
-  assert.deepEqual(countSeeds(log, 1), { passed: 6, failed: 1, skipped: 0, notes });
-  assert.deepEqual(countSeeds('shards exited with status 139\n2 seeds, 0 failed\n', 1).notes, [
-    'shards exited with status 139',
-    'exited with status 1',
-  ]);
-  assert.deepEqual(countSeeds('2 seeds, 0 failed\n', 0), {
-    passed: 2,
-    failed: 0,
-    skipped: 0,
-    notes: [],
-  });
-  assert.equal(countSeeds('2 seeds, 0 failed\n', 124).failed, 1);
 });
 
 describe("the cases of Redis's own suite", () => {

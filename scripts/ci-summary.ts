@@ -15,7 +15,6 @@
  *     exits early could keep cases from running, and the run would still pass.
  * (4) Suite cases that differ between Redis 7.0 and 7.2, and those in
  *     `test/conformance/exceptions.tsv`, are allowed to fail or be missing.
- * (5) Other steps repeat the tests of `quick`, so in a run with `unit` only its failures count.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -78,23 +77,6 @@ function withFailure(count: Count, note: string): Count {
 
 function exitNote(status: number): string {
   return status === 124 ? 'timed out' : `exited with status ${status}`;
-}
-
-/**
- * Reads the simulator's output, counting each seed as one test. A simulator run ends with the line
- * `N seeds, N failed` or `N clusters, N failed`.
- */
-export function countSeeds(log: string, status: number): Count {
-  let seeds = 0;
-  let failed = 0;
-  for (const [, all, bad] of log.matchAll(/^(\d+) (?:seeds|clusters), (\d+) failed/gm)) {
-    seeds += Number(all);
-    failed += Number(bad);
-  }
-  // The other lines name a failed seed, or show why a run ended without its totals.
-  const notes = log.split('\n').filter((line) => !/^(?:\d+ (?:seeds|clusters), |\s*$)/.test(line));
-  const count = { passed: seeds - failed, failed, skipped: 0, notes };
-  return status === 0 || failed > 0 ? count : withFailure(count, exitNote(status));
 }
 
 /**
@@ -210,7 +192,6 @@ function countStep(results: string, [name, kind, statusText]: readonly string[])
       .map(([, test]) => test);
     return countTests(log, status, expected);
   }
-  if (kind === 'seeds') return countSeeds(log, status);
   if (kind === 'cases') return countCases(read(results, name, 'tests.tsv'), status);
   if (kind !== 'suite') return status === 0 ? nothing : withFailure(nothing, exitNote(status));
   return countSuiteRun(join(results, 'suite'), 'files.txt', status);
@@ -247,7 +228,7 @@ function main(results: string, required: readonly string[]): void {
     for (const { name, reason } of skippedTests(read(results, `${step[0]}.log`))) {
       console.log(`  skipped: ${name} (${reason})`);
     }
-    if (step[0] !== 'quick' || !required.includes('unit')) sum.passed += count.passed;
+    sum.passed += count.passed;
     sum.failed += count.failed;
     sum.skipped += count.skipped;
   }

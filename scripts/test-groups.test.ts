@@ -41,7 +41,7 @@ test('CI runs every group that owns files or takes them over, except those for a
   const steps = [...listIn('general_steps'), ...occasional];
   const isForRelease = (name: string): boolean => name === 'soak' || name === 'frameworks';
   const owners = Object.keys(groups).filter((name) => !groups[name].repeats && !isForRelease(name));
-  for (const name of [...owners, ...listIn('others'), ...occasional]) {
+  for (const name of [...owners, ...listIn('others'), ...occasional, 'libuv', 'smoke']) {
     assert(steps.includes(name), `${name} is not a step of .ci/run`);
     assert.match(pipeline, new RegExp(` tests ${name} \\d+ .* --${name}\\b`));
   }

@@ -120,31 +120,29 @@ export const groups: Readonly<Record<string, TestGroup>> = {
   windows: { about: 'Windows, in Wine', paths: ['test/windows'] },
   // Real processes for a fixed time on the wall clock, so it belongs to `.ci/long`.
   soak: { about: 'Backups under faults, for minutes', paths: ['test/soak'] },
-  direct: {
-    about: 'The tests in which the behavior of sockets matters, with direct sockets',
+  libuv: {
+    about: 'The tests in which sockets matter, on the network back end of macOS and Windows',
     paths: [
-      'src/platforms/node/io-threads/roaming-connection',
-      'test/fuzz/sockets',
       'test/clients/ioredis',
-      ...below(
-        'test/system',
-        'append-only failover gone-clients half-closed io-threads process tls',
-      ),
+      ...below('test/system', 'append-only failover gone-clients half-closed io-threads process tls'),
       ...extent(
         [],
         [
           ...below('test/clients', 'bullmq node-redis socket-io'),
-          ...below(
-            'test/system',
-            'address-views console embedded/open hostile killed-primary raft-operations sentinel',
-          ),
+          ...below('test/system', 'address-views console hostile killed-primary raft-operations sentinel'),
         ],
       ),
     ],
     repeats: true,
     libraries: 'test/clients',
   },
-  // CI takes these two groups out of the other steps, and runs them at the same time as those.
+  smoke: {
+    about: 'The console and `starling/browser`, briefly',
+    paths: below('test/console', 'info-fields smoke'),
+    repeats: true,
+    libraries: 'test/console',
+  },
+  // CI takes these two groups and `quick` out of the other steps.
   computing: {
     about: 'Long tests that do not depend on real time',
     paths: [

@@ -1,7 +1,7 @@
 /**
  * Runs one group of tests; `test-groups.ts` defines the groups.
  *
- *   npm test -- [--GROUP [--without-GROUP]...] [WORD]...
+ *   npm test -- [--full] [--GROUP] [--without-GROUP]... [WORD]...
  *
  * With words, a file runs only if its path contains one of them. Without a group, the quick tests
  * run, or the tests of all groups that match the words. `--help` lists the groups.
@@ -32,10 +32,10 @@ const avoidExitDeadlock = '--no-concurrent-recompilation';
 /** These save CPU time, at the cost of longer pauses. */
 const thrift = ['--single-threaded-gc', '--max-semi-space-size=64'];
 
-const usage = `npm test -- [--GROUP [--without-GROUP]...] [WORD]...
+const usage = `npm test -- [--full] [--GROUP] [--without-GROUP]... [WORD]...
 
 Runs the quick tests, or a group. With words, runs the files whose path contains one of them: those
-of the group, or else those of all groups.
+of the group, or else those of all groups. With --full, the quick files run their slow tests too.
 
 ${Object.entries(groups)
   .map(([name, { about }]) => `  --${name.padEnd(14)}${about}`)
@@ -70,14 +70,15 @@ function environmentOf(name: string, { files }: Job): NodeJS.ProcessEnv {
     // Without a cache, each process would spend seconds removing the types from the sources.
     NODE_COMPILE_CACHE: join(cacheDirectory, 'compiled'),
     ...process.env,
-    ...(name === 'direct' && { STARLING_DIRECT_SOCKETS: '1' }),
     // `coverage.ts` runs this program as a test file, which would change the format of the reports.
     NODE_TEST_CONTEXT: undefined,
-    STARLING_QUICK: name === 'quick' ? '1' : undefined,
+    ...(name === 'libuv' && { STARLING_NETWORK_BACKEND: 'libuv' }),
+    STARLING_QUICK: name === 'quick' && !isFull ? '1' : undefined,
   };
 }
 
-const args = process.argv.slice(2);
+const isFull = process.argv.includes('--full');
+const args = process.argv.slice(2).filter((arg) => arg !== '--full');
 if (args.includes('--help')) {
   console.log(usage);
   process.exit(0);
@@ -113,8 +114,9 @@ for (const { libraries } of involved) if (libraries !== undefined) installLibrar
 const isUnit = name === 'unit' || name === 'quick';
 if (!isUnit || chosen.some((file) => file.startsWith('test/'))) {
   await (await import('./bundle.ts')).bundleIfOld();
+  process.env.STARLING_BUNDLED = root;
 }
-const timeoutMs = isUnit && words.length === 0 ? usualTimeoutMs : longTimeoutMs;
+const timeoutMs = isUnit && !isFull && words.length === 0 ? usualTimeoutMs : longTimeoutMs;
 const command: Omit<Command, 'env'> = {
   cwd: root,
   format: process.stdout.isTTY ? 'spec' : 'tap',

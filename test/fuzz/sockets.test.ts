@@ -13,7 +13,7 @@ import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Prng } from '../../src/common/base/prng.ts';
-import { Client, expectsDirectSockets, startServer } from '../system/program.ts';
+import { Client, startServer } from '../system/program.ts';
 import { until } from '../until.ts';
 
 const firstSeed = Number(process.env.STARLING_FUZZ_SEED ?? 1);
@@ -197,7 +197,8 @@ async function fuzz(t: TestContext, backend: string, threads: number): Promise<v
   assert.equal(program.complaints, '');
 }
 
-for (const backend of expectsDirectSockets ? ['io_uring', 'aio'] : ['libuv']) {
+const direct = process.platform === 'linux' ? ['io_uring', 'aio'] : [];
+for (const backend of [...direct, 'libuv']) {
   const skip = backend === 'io_uring' && mayForbidRing() && 'this system restricts io_uring';
   for (const threads of [1, 3]) {
     const name = `${backend}, io-threads ${threads}: erratic clients get the expected replies`;

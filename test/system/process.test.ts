@@ -100,7 +100,7 @@ test('a signal opens no debugger', { skip: process.platform === 'win32' }, async
 test('if Node allows no threads, BGSAVE is refused and the server continues', async (t) => {
   const flags = '--permission --allow-net --allow-fs-read=* --allow-fs-write=*';
   const environment = { NODE_OPTIONS: flags };
-  const { port, program } = await startServer(t, ['--save', ''], { environment, usesLibuv: true });
+  const { port, program } = await startServer(t, ['--save', ''], { environment });
   const client = await Client.connect(t, port);
   assert.match(await client.run('BGSAVE'), /^-ERR Can't save in the background/);
   await program.line("Can't save in background: fork: Access to this API has been restricted");

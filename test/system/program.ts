@@ -6,8 +6,7 @@
  * (2) Processes that are still running are killed when the test ends. One that has failed
  *     fails the test, unless the test has waited for that with `end`.
  * (3) If STARLING_IO_THREADS is set, every server uses its value as `io-threads`.
- * (4) If STARLING_DIRECT_SOCKETS is set, servers must use direct sockets, which bypass libuv. A
- *     server that has fallen back to libuv fails the test.
+ * (4) If STARLING_NETWORK_BACKEND is set, every server uses its value as `network-backend`.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -22,9 +21,11 @@ import { freePort } from './ports.ts';
 import { Teardown } from './teardown.ts';
 
 const serverPath = await shippedProgram('starling-server');
-const ioThreads = process.env.STARLING_IO_THREADS ?? '';
-const threadArgs = ioThreads === '' ? [] : ['--io-threads', ioThreads];
-export const expectsDirectSockets = process.env.STARLING_DIRECT_SOCKETS !== undefined;
+const { STARLING_IO_THREADS: ioThreads, STARLING_NETWORK_BACKEND: backend } = process.env;
+const networkArgs = [
+  ...(ioThreads ? ['--io-threads', ioThreads] : []),
+  ...(backend ? ['--network-backend', backend] : []),
+];
 
 /** Creates a directory that is removed after the test. */
 export function scratchDirectory(t: TestContext): string {
@@ -56,21 +57,17 @@ export interface ProgramOptions {
   readonly filesMax?: number;
   /** Additional environment variables. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** True if the environment rules out direct sockets, as Node's permission model does. */
-  readonly usesLibuv?: boolean;
 }
 
 /** A server's process that belongs to a test. */
 export class Program extends ServerProcess {
-  readonly #mustBeDirect: boolean;
   readonly #teardown: Teardown;
   #isKilled = false;
 
   constructor(t: TestContext, args: readonly string[], options: ProgramOptions = {}) {
-    const { directory = scratchDirectory(t), environment, input, peer, usesLibuv } = options;
+    const { directory = scratchDirectory(t), environment, input, peer } = options;
     super(commandLineOf(args, options), { directory, environment, input });
     assert(this.pid !== 0, `${this.child.spawnfile} cannot be started`);
-    this.#mustBeDirect = expectsDirectSockets && peer === undefined && usesLibuv !== true;
     this.#teardown = Teardown.of(t);
     this.#teardown.watch(this.child);
   }
@@ -81,10 +78,6 @@ export class Program extends ServerProcess {
       this.#teardown.excuse(this.child);
       throw error;
     });
-    const hasStarted = /Ready to accept connections|Sentinel ID is/.test(this.output);
-    if (this.#mustBeDirect && hasStarted) {
-      assert.match(this.output, /Network backend: (?:io_uring|aio)$/m);
-    }
   }
 
   override signal(name: NodeJS.Signals): void {
@@ -110,7 +103,7 @@ function commandLineOf(args: readonly string[], options: ProgramOptions): string
     ...(filesMax === undefined ? [] : limit),
     ...(peer === undefined ? [process.execPath, serverPath] : [peer]),
     ...args.slice(0, at),
-    ...(isQuestion ? [] : threadArgs),
+    ...(isQuestion || peer !== undefined ? [] : networkArgs),
     ...args.slice(at),
   ];
 }
