@@ -86,8 +86,13 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     isParallel: true,
   },
   compat: {
-    about: 'Comparisons with Redis and Valkey, the manual, the Helm chart and the models',
-    paths: below('test', 'compat helm model'),
+    about: 'Comparisons with Redis and Valkey, the manual and the Helm chart',
+    paths: below('test', 'compat helm'),
+  },
+  models: {
+    about: 'The models of protocols, in Spin',
+    paths: ['test/model'],
+    hasNoDeadlines: true,
   },
   clients: { about: 'Client libraries', paths: ['test/clients'], libraries: 'test/clients' },
   console: {
@@ -97,7 +102,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
   },
   'drop-in': { about: 'The drop-in clients', paths: ['test/drop-in'], libraries: 'test/drop-in' },
   package: { about: 'The installed package', paths: ['test/package'] },
-  runtimes: { about: 'Other versions of Node.js, Bun, Deno and images', paths: ['test/runtimes'] },
+  runtimes: { about: 'Bun, Deno, the executables and images', paths: ['test/runtimes'] },
   webpack: {
     about: 'The package in a minified application',
     paths: ['test/webpack'],
@@ -124,12 +129,18 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     about: 'The tests in which sockets matter, on the network back end of macOS and Windows',
     paths: [
       'test/clients/ioredis',
-      ...below('test/system', 'append-only failover gone-clients half-closed io-threads process tls'),
+      ...below(
+        'test/system',
+        'append-only failover gone-clients half-closed io-threads process tls',
+      ),
       ...extent(
         [],
         [
           ...below('test/clients', 'bullmq node-redis socket-io'),
-          ...below('test/system', 'address-views console hostile killed-primary raft-operations sentinel'),
+          ...below(
+            'test/system',
+            'address-views console hostile killed-primary raft-operations sentinel',
+          ),
         ],
       ),
     ],
@@ -145,10 +156,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
   // CI takes these two groups and `quick` out of the other steps.
   computing: {
     about: 'Long tests that do not depend on real time',
-    paths: [
-      ...below('src', 'platforms/sim database/types'),
-      ...below('test', 'model compat/check-aof'),
-    ],
+    paths: [...below('src', 'platforms/sim database/types'), 'test/compat/check-aof'],
     repeats: true,
     isParallel: true,
     hasNoDeadlines: true,

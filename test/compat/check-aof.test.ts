@@ -109,7 +109,7 @@ test('invalid arguments', (t) => {
 });
 
 test('an AOF truncated at any byte', (t) => {
-  for (let cut = 1; cut < good.length; cut += extent(11, 3)) {
+  for (let cut = 1; cut < good.length; cut += extent(23, 3)) {
     const files = { 'a.aof': good.slice(0, cut) };
     compare(t, files, 'aof/a.aof');
     compare(t, files, '--fix', 'aof/a.aof');
@@ -118,7 +118,7 @@ test('an AOF truncated at any byte', (t) => {
 
 test('an AOF with a corrupt byte', (t) => {
   const random = new Prng(1);
-  for (let i = 0; i < extent(15, 60); i++) {
+  for (let i = 0; i < extent(8, 60); i++) {
     const at = random.below(good.length);
     const byte = String.fromCharCode(random.below(256));
     compare(t, { 'a.aof': good.slice(0, at) + byte + good.slice(at + 1) }, 'aof/a.aof');

@@ -1,4 +1,4 @@
 import { commandFamilies } from './sweep.ts';
-import { testHeap } from './testing.ts';
+import { sample, testHeap } from './testing.ts';
 
-testHeap(commandFamilies, { variants: / bytes$/ });
+testHeap(commandFamilies, { sample, variants: / bytes$/ });

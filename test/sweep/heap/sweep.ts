@@ -12,6 +12,8 @@ export const commandFamilies: Readonly<Record<string, Family>> = Object.fromEntr
 export interface Selection {
   readonly inputs?: RegExp;
   readonly variants?: RegExp;
+  /** Takes one input in `period`, from a position that `seed` determines. */
+  readonly sample?: { readonly period: number; readonly seed: number };
 }
 
 export interface Outcome {
@@ -22,11 +24,13 @@ export interface Outcome {
 export async function* sweepHeap(
   options: ServerOptions,
   family: Family,
-  { inputs = /^/, variants = /^/ }: Selection = {},
+  { inputs = /^/, variants = /^/, sample = { period: 1, seed: 0 } }: Selection = {},
 ): AsyncGenerator<Outcome> {
   const filler = new Filler(options, (name) => variants.test(name));
+  const matching = inputsOf(family).filter((line) => inputs.test(line));
+  const first = sample.seed % Math.min(sample.period, matching.length);
   try {
-    for (const input of inputsOf(family).filter((line) => inputs.test(line))) {
+    for (const input of matching.filter((_, i) => i % sample.period === first)) {
       const findings: Finding[] = [];
       for await (const finding of filler.run(family, input)) findings.push(finding);
       yield { input, findings };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { extent } from '../../../common/base/extent.conformance.ts';
+import { extent, extent } from '../../../common/base/extent.conformance.ts';
 import { playSeed } from '../harness/topology.ts';
 import { Crowd, type CrowdMember, type CrowdOptions } from './crowd.conformance.ts';
 import {
@@ -117,7 +117,7 @@ test('siblings that split the vote settle it within seconds, for the one with mo
 });
 
 test('a cluster of servers recovers from the loss of a zone within the time limit', () => {
-  for (const seed of [1, 2, 3]) {
+  for (const seed of extent([3], [1, 2, 3])) {
     assert.deepEqual(playSeed(cluster, seed, 'zones').violations, [], `seed ${seed}`);
   }
 });

@@ -1,6 +1,7 @@
 /**
  * Runs each operation that writes or reads the data directory once to list its disk calls, and then
- * once for each call and each fault that the call can have.
+ * once for each call with one of the faults that the call can have. A thorough run tries each
+ * fault.
  *
  * (1) After a restart, the server has the old data or the new.
  * (2) Unless the server has died or reported a failure, the new data is durable.
@@ -8,6 +9,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { extent } from '../../../common/base/extent.conformance.ts';
 import { failure } from '../../../common/platform/failure.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import type { Threads } from '../../../common/platform/threads.ts';
@@ -455,7 +457,8 @@ for (const [name, operation] of Object.entries(operations)) {
       // A power failure loses most just before a sync.
       const crash = call.startsWith('sync') ? 'power failure' : 'kill';
       const more: Fault[] = passive.includes(call) ? [] : ['ENOSPC', crash];
-      for (const fault of ['EIO', ...more] as const) {
+      const faults: Fault[] = ['EIO', ...more];
+      for (const fault of extent([faults[at % faults.length]], faults)) {
         const trial = new Trial(1);
         try {
           perform(operation, trial, { at, fault });

@@ -1,12 +1,13 @@
 /** Generated operations. `SEEDS` sets the number of seeds per layout, and `SEED` the first. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { repetitions } from '../../../common/base/extent.conformance.ts';
+import { extent } from '../../../common/base/extent.conformance.ts';
+import { longTest } from '../../../common/base/slow-test.conformance.ts';
 import { playPlainSeed, playSeed } from '../harness/topology.ts';
 import { operations } from './stage.ts';
 
 const first = Number(process.env.SEED ?? 1);
-const count = Number(process.env.SEEDS ?? repetitions(20));
+const count = Number(process.env.SEEDS ?? extent(3, 20));
 
 for (const profile of operations.profiles) {
   test(`${profile}: an operator who does not wait breaks no invariant`, () => {
@@ -43,7 +44,7 @@ const regressions = {
 };
 
 for (const [name, seeds] of Object.entries(regressions)) {
-  test(name, () => {
+  longTest(name, () => {
     for (const seed of seeds) {
       const { violations } = playPlainSeed(operations, seed);
       assert.deepEqual(violations, [], `npm run sim -- ${seed} --operations --plain`);

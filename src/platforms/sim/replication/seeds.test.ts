@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { repetitions } from '../../../common/base/extent.conformance.ts';
+import { extent } from '../../../common/base/extent.conformance.ts';
 import type { Outcome } from '../harness/stage.ts';
 import { playPlainSeed, playSeed } from '../harness/topology.ts';
 import { markNames } from './marks.ts';
@@ -13,7 +13,7 @@ import { type Profile, profiles } from './scenario.ts';
 import { replication } from './stage.ts';
 
 const first = Number(process.env.SEED ?? 1);
-const count = Number(process.env.SEEDS ?? repetitions(40));
+const count = Number(process.env.SEEDS ?? extent(8, 40));
 
 function assertGood({ violations }: Outcome, options: string): void {
   const lines = violations.map(({ invariant, text }) => `${invariant}: ${text}`);

@@ -5,7 +5,7 @@ import { Operator } from './operator.ts';
 
 const firstSeed = Number(process.env.STARLING_SEED ?? 1);
 
-for (let seed = firstSeed; seed < firstSeed + extent(4, 40); seed++) {
+for (let seed = firstSeed; seed < firstSeed + extent(2, 40); seed++) {
   test(`the documented procedure restores a cluster after the mistakes of seed ${seed}`, () => {
     const operator = new Operator(seed, seed % 5 === 0 ? 3 : 1);
     try {
