@@ -11,12 +11,12 @@
  * Freezing the server cancels a running background save or AOF rewrite.
  *
  * (1) No command runs while the server is frozen, so every acknowledged write is saved.
- * (2) Signals are still handled while the server is frozen: a second SIGINT exits immediately.
+ * (2) Signals are still handled while the server is frozen: a second Ctrl-C exits immediately.
  * (3) The server does not exit while it writes its initial AOF. SHUTDOWN then fails, but a signal
  *     stays pending, because its sender gets no error and would wait forever.
  */
 
-import type { SignalName } from '../common/platform/host.ts';
+import { keyPressMs, type SignalName } from '../common/platform/host.ts';
 import type { ShutdownOptions } from '../database/commands/server/shutdown.ts';
 import { EarlierWrites, shutdownMsMax } from '../database/engine/waiting/earlier-writes.ts';
 import type { ShutdownKind } from '../topologies/replication/restart/own-record.ts';
@@ -38,6 +38,7 @@ export class Shutdown {
   readonly #server: Server;
   /** The signal that the next tick will act on, or that is being acted on. */
   #asked: ShutdownSignal | undefined;
+  #askedUs = 0;
   /** The operating system is about to kill the process, so do not wait for replicas. */
   #isUrgent = false;
   #isInProgress = false;
@@ -275,7 +276,10 @@ export class Shutdown {
   /** `signal` is the signal actually received, which is treated as `name`. */
   #signalled(name: ShutdownSignal, signal: SignalName): void {
     const { engine, log, platform, saving } = this.#server;
-    if (this.#asked !== undefined && name === 'SIGINT') {
+    const nowUs = platform.clock.monotonicUs();
+    if (this.#asked === undefined) this.#askedUs = nowUs;
+    else if (name === 'SIGINT') {
+      if (nowUs - this.#askedUs < keyPressMs * 1000) return;
       log.fromSignal('You insist... exiting now.');
       saving.abandon();
       platform.host.exit(1);

@@ -90,16 +90,16 @@ test("a save's thread has the priority of the main thread", onLinux, async (t) =
   assert.equal(new Set(threads.map((id) => getPriority(Number(id)))).size, 1);
 });
 
-test('a second SIGINT stops a saving server, and leaves no partial file', async (t) => {
+test('a second Ctrl-C stops a saving server, and leaves no partial file', async (t) => {
   const directory = scratchDirectory(t);
   const delay = ['--rdb-key-save-delay', '100000', '--save', '900 1'];
   const { port, program } = await startServer(t, [...debug, ...delay], { directory });
   const client = await Client.connect(t, port);
   await client.run('DEBUG', 'POPULATE', '1000');
-  program.signal('SIGINT');
-  await program.line('Saving the final RDB snapshot before exiting.');
-  program.signal('SIGINT');
+  const presses = setInterval(() => program.signal('SIGINT'), 50);
+  t.after(() => clearInterval(presses));
   assert.equal((await program.end()).code, 1);
+  assert.match(program.output, /Saving the final RDB snapshot.*You insist\.\.\. exiting now\./s);
   assert.deepEqual(readdirSync(directory), []);
 });
 

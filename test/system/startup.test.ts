@@ -159,7 +159,7 @@ test('INFO lists the open listeners, and no TCP listener if the port is 0', asyn
   assert.deepEqual(info.match(/^listener.*$/gm), [`listener1:name=unix,bind=${socket}`]);
 });
 
-test('a shutdown by signal can be aborted, and a second SIGINT forces it', async (t) => {
+test('a shutdown by signal can be aborted, and requested again', async (t) => {
   const { port, program } = await startServer(t, ['--enable-debug-command', 'yes']);
   const client = await Client.connect(t, port);
   assert.equal(await client.run('DEBUG', 'PAUSE-CRON', '1'), 'OK');
@@ -170,9 +170,8 @@ test('a shutdown by signal can be aborted, and a second SIGINT forces it', async
   assert.match(await client.run('SHUTDOWN', 'ABORT'), /No shutdown in progress/);
   program.signal('SIGINT');
   await program.line('Received SIGINT');
-  program.signal('SIGINT');
-  assert.equal((await program.end()).code, 1);
-  assert.match(program.output, /You insist\.\.\. exiting now\./);
+  assert.equal(await client.run('DEBUG', 'PAUSE-CRON', '0'), 'OK');
+  assert.equal((await program.end()).code, 0);
 });
 
 test('SHUTDOWN exits the process, unless the save fails', async (t) => {

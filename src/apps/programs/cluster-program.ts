@@ -7,6 +7,7 @@ import {
 } from '../../api/testkit/index.ts';
 import { buildName } from '../../database/engine/version.ts';
 import { optionsOf } from '../../host/options/command-line.ts';
+import { onStopRequest } from '../../platforms/node/process/stop-request.ts';
 
 const defaultPort = 7000;
 
@@ -29,9 +30,7 @@ export async function main(words: readonly string[]): Promise<number | undefined
   try {
     const cluster = await startCluster(startOptions(words));
     printed(summaryOf(cluster));
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-      process.once(signal, () => void cluster.close());
-    }
+    onStopRequest(['SIGINT', 'SIGTERM'], () => void cluster.close());
     return undefined;
   } catch (error) {
     process.stderr.write(`starling-cluster: ${(error as Error).message}\n`);

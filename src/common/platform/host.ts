@@ -159,6 +159,12 @@ export interface RunningProgram {
   kill(): void;
 }
 
+/**
+ * Signals within this time of the first are one request. The terminal sends Ctrl-C to all processes
+ * of a command, and a parent such as npm then forwards its own copy.
+ */
+export const keyPressMs = 1000;
+
 /** `SIGBREAK` is Ctrl-Break and occurs only on Windows. */
 export type SignalName =
   'SIGTERM' | 'SIGINT' | 'SIGBREAK' | 'SIGHUP' | 'SIGALRM' | 'SIGUSR2' | 'SIGCONT';

@@ -1,5 +1,6 @@
 /** `reshard` and `rebalance`: migrate slots and their keys while the cluster serves clients. */
 import { slotCount } from '../../common/base/crc16.ts';
+import { onStopRequest } from '../../platforms/node/process/stop-request.ts';
 import { print } from '../cli/output.ts';
 import { isReplica } from '../client/cluster-node.ts';
 import { checkCluster } from './check.ts';
@@ -193,9 +194,9 @@ class ReshardProgress {
       );
       mover.stop();
     };
-    process.once('SIGINT', interrupt);
+    const stopListening = onStopRequest(['SIGINT'], interrupt);
     const isDone = await mover.moveAll(moves, target);
-    process.off('SIGINT', interrupt);
+    stopListening();
     this.#progress.end();
     return isDone;
   }

@@ -5,6 +5,7 @@
 
 import { splitOption } from '../../../database/engine/config/split-args.ts';
 import { buildName } from '../../../database/engine/version.ts';
+import { onStopRequest } from '../../../platforms/node/process/stop-request.ts';
 import { clearInterval, setInterval } from '../../../platforms/node/timers.ts';
 import type { RunningNode } from '../index.ts';
 import { type ControlPort, openControlPort } from './lab-control.ts';
@@ -76,7 +77,7 @@ async function runInteractive(name: TopologyName, words: readonly string[]): Pro
   // Install the signal handlers first, so that the nodes' files are removed even if a signal
   // arrives during start-up.
   const signalled = new Promise<void>((end) => {
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => end());
+    onStopRequest(['SIGINT', 'SIGTERM'], end);
   });
   // The control port needs the servers to record commands, and setting `keepsProcess` turns that
   // recording off. The display keeps the process alive even without `keepsProcess`.
