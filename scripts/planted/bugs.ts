@@ -586,15 +586,6 @@ export const plantedBugs: readonly PlantedBug[] = [
     profile: 'replication',
   },
   {
-    name: 'maintenance: the end of a save flushes the replicas in the middle of a turn',
-    about: 'crashed busy primaries of 0.6.0',
-    file: 'topologies/replication/restart/own-files.ts',
-    text: 'this.#server.replication.replicas.hasReport = true;',
-    by: 'for (const it of this.#server.replication.replicas.all()) it.connection.flush({} as never);',
-    world: '--maintenance',
-    profile: 'sentinels',
-  },
-  {
     name: 'a slot migration loses what scripts write to undeclared keys',
     about: 'a bug of 0.6.0',
     file: 'database/engine/waiting/moving-keys.ts',

@@ -143,6 +143,8 @@ export const ownDirectives: Descriptions = {
 
 /** Notes on Redis directives whose entry in the reference would otherwise mislead a Redis user. */
 export const differences: Descriptions = {
+  appendonly:
+    'If neither this directive nor `save` is set, the AOF is [on](../operations/persistence.md).',
   'io-threads':
     'If this directive is not set, I/O threads start automatically under load on machines with four or more cores.',
   'json-auto-create-deep-paths':

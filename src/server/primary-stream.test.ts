@@ -12,7 +12,6 @@ interface Applied {
   readonly bytes: string;
   readonly digest: string;
   readonly complaints: readonly string[];
-  readonly versions: readonly string[];
   readonly pendingBytes: number;
 }
 
@@ -26,12 +25,10 @@ function apply(text: string, cuts: readonly number[]): Applied {
   const session = fakeSession(engine.keyspace.nowMs);
   let bytes = '';
   const complaints: string[] = [];
-  const versions: string[] = [];
   const stream = new PrimaryStream(engine, session, server.batch, {
     applied: (source, start, end) => {
       bytes += latin1(source, start, end);
     },
-    filesReported: (version) => versions.push(version),
     reportError: (line) => complaints.push(line),
   });
   const all = latin1Bytes(text);
@@ -44,7 +41,7 @@ function apply(text: string, cuts: readonly number[]): Applied {
     at = end;
   }
   const digest = new Digester(engine.keyspace).dataSet();
-  return { bytes, digest, complaints, versions, pendingBytes: stream.pendingBytes };
+  return { bytes, digest, complaints, pendingBytes: stream.pendingBytes };
 }
 
 const key = fc.constantFrom('a', 'b', 'c');
@@ -86,29 +83,6 @@ test('a stream is applied and forwarded identically however it is split', async 
     }),
     { numRuns: 40 },
   );
-});
-
-test("versions of the primary's files are no part of the stream, however it is split", async () => {
-  await fc.assert(
-    fc.property(fc.array(unit, { maxLength: 6 }), cuts, (units, at) => {
-      const versions = units.map((_, i) => `4000000000.1798000000000.${i}.1798000000001`);
-      const text = units.map((each, i) => `${each}#${versions[i]}\n`).join('');
-      assert.deepEqual(apply(text, at), { ...apply(units.join(''), []), versions });
-    }),
-    { numRuns: 40 },
-  );
-});
-
-test('a version that is invalid, endless or inside a transaction stops the stream', () => {
-  for (const text of [
-    '#\n',
-    '#1.1.1.x\n',
-    `#${'1'.repeat(100)}`,
-    `${requestOf('MULTI')}#1.1.1.1\n`,
-  ]) {
-    const { bytes, complaints, versions } = apply(text, [1]);
-    assert.deepEqual([bytes, complaints.length, versions], ['', 1, []]);
-  }
 });
 
 test('newlines between units are not counted as part of the stream', () => {

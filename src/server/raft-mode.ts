@@ -135,7 +135,7 @@ export function startRaft(
       done();
       return;
     }
-    if (exists && server.dataFiles.hadAof(wantsAof)) config.decide('appendonly', 'yes');
+    if (exists && wantsAof) config.decide('appendonly', 'yes');
     server.loading.begin(0);
     const loaded = (): void => {
       config.decide('appendonly', 'no');

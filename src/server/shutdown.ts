@@ -19,7 +19,7 @@
 import { keyPressMs, type SignalName } from '../common/platform/host.ts';
 import type { ShutdownOptions } from '../database/commands/server/shutdown.ts';
 import { EarlierWrites, shutdownMsMax } from '../database/engine/waiting/earlier-writes.ts';
-import type { ShutdownKind } from '../topologies/replication/restart/own-record.ts';
+import type { RunEnd } from '../database/persistence/restart/record.ts';
 import { requestFailover } from './cluster/shutdown-failover.ts';
 import { onOtherSignals } from './other-signals.ts';
 import type { Server } from './server.ts';
@@ -342,11 +342,12 @@ export class Shutdown {
     });
   }
 
-  #exit(how: ShutdownKind): void {
+  #exit(how: RunEnd): void {
     const { aof, log, platform, replication } = this.#server;
     const { hasFailed } = aof;
     const hasAofFailed = hasFailed && aof.log.state === 'on';
-    replication.ownFiles.exiting(hasAofFailed && how !== 'nosave' ? 'aof-failed' : how);
+    // Such an AOF may lack writes although nobody has edited it.
+    replication.ownFiles.exiting(hasAofFailed && how !== 'nosave' ? 'crash' : how);
     replication.ledger.exiting();
     this.#removePidFile();
     this.#closeListeners();

@@ -23,6 +23,7 @@ import {
   type LoadResult,
   loadConfig,
 } from '../database/engine/config/config-file.ts';
+import { modeOf } from '../database/engine/config/mode.ts';
 import type { Registry } from '../database/engine/registry/registry.ts';
 import { redisVersion } from '../database/engine/version.ts';
 
@@ -109,6 +110,10 @@ export function readConfiguration(
         checkUser: userCheck(registry),
       },
     );
+    // A server that was told nothing about persistence must not lose writes in a crash.
+    const isStated = into.isGiven('appendonly') || into.hasGivenSavePoints;
+    if (!isStated && !into.isSentinel && !modeOf(into).isRaft)
+      into.changeDefault('appendonly', true);
     const path = into.text('aclfile');
     return { lines, all, aclFile: path === '' ? undefined : files.readFile(path) };
   };

@@ -22,6 +22,7 @@ import type { NodeView } from './http.ts';
 import { infoSections } from './info/sections.ts';
 import { Launch, type LaunchOptions } from './launch.ts';
 import { loadOwnFiles } from './persistence/data-loading.ts';
+import { claimDefaultAof, findOwnFiles } from './persistence/default-aof.ts';
 import { loadBackup } from './persistence/restored-files.ts';
 import { isAnswered } from './program.ts';
 import { openRaft, raftConflict, raftDataRefusal, startRaft } from './raft-mode.ts';
@@ -85,6 +86,7 @@ class ServerLaunch extends Launch<Server> {
       (done) => done(this.#prepare(this.node)),
       // From here on, clients can connect, but get no data.
       (done) => this.listenTcp(done),
+      (done) => claimDefaultAof(this.node, done),
       (done) => this.listenUnix(done),
       (done) => done(this.announce()),
       (done) => this.listenHttp(done),
@@ -152,9 +154,12 @@ class ServerLaunch extends Launch<Server> {
   }
 
   #lockFiles(server: Server, done: Done<undefined>): void {
-    if (modeOf(this.config).isRaft) openRaft(server, done);
-    else if (!this.config.bool('appendonly')) done(undefined);
-    else server.aof.log.lock.take(done);
+    const { config } = this;
+    if (this.#usesFiles) findOwnFiles(server);
+    if (modeOf(config).isRaft) openRaft(server, done);
+    else if (config.bool('appendonly') && config.isGiven('appendonly'))
+      server.aof.log.lock.take(done);
+    else done(undefined);
   }
 
   #prepare(server: Server): Failure | undefined {

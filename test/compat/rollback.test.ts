@@ -1,7 +1,7 @@
 /** A primary is killed and restarted with less data, in deployments that include Redis. */
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
@@ -153,7 +153,7 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     const monitor = `sentinel monitor ours 127.0.0.1 ${primary.port} ${quorum}`;
     const sentinel = await watch(t, ownSentinel, [monitor]);
     await until('the primary knows of its Sentinel', () =>
-      shell(primary, 'cat .dump.rdb.own').includes('sentinel 1'),
+      shell(primary, 'cat .dump.rdb.state').includes('"sentinels":1'),
     );
     return [primary, replica, sentinel];
   }
@@ -183,21 +183,31 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     await isRestored(t, [primary, replica], 'this server was stopped with SHUTDOWN NOSAVE');
   });
 
-  test('a copy of the whole directory is a restore', async (t) => {
+  const replaceAll = 'for f in dump.rdb .dump.rdb.state; do cp -p $f new && mv new $f; done';
+  const archive = 'tar -cf all dump.rdb .dump.rdb.state && rm dump.rdb .*.state && tar -xf all';
+  for (const line of [replaceAll, archive]) {
+    test(`a directory that is moved after a crash costs no write (${line})`, async (t) => {
+      const [primary, replica] = await watchedPair(t);
+      await kill(primary);
+      shell(primary, line);
+      await isReplaced(await started(t, primary), replica);
+    });
+  }
+
+  test('an older directory that is put back and touched is a restore', async (t) => {
     const [primary, replica] = await watchedPair(t);
-    if (statSync(primary.peer.directory).birthtimeMs === 0) return t.skip('no creation times');
-    shell(primary, 'mkdir backup && cp -p dump.rdb .dump.rdb.own backup');
-    await primary.peer.end();
-    shell(primary, 'cp -pR backup/. .');
-    await isRestored(t, [primary, replica], 'their directory has been copied');
+    shell(primary, 'mkdir backup && cp -p dump.rdb .dump.rdb.state backup');
+    await primary.peer.text('SAVE');
+    await kill(primary);
+    shell(primary, 'cp -pR backup/. . && touch -c appendonlydir/* dump.rdb');
+    await isRestored(t, [primary, replica], 'the RDB file is not the one that this server left');
   });
 
-  test('with replica-on-rollback refuse, a directory that was moved costs no write', async (t) => {
+  test('with replica-on-rollback refuse, a copy without times costs no write', async (t) => {
     const [primary, replica, sentinel] = await watchedPair(t);
     await sentinel.text('SENTINEL', 'DEBUG', 'info-period', '500');
     await kill(primary);
-    shell(primary, 'for f in dump.rdb .dump.rdb.own; do cp -p $f new && mv new $f; done');
-    if (statSync(primary.peer.directory).birthtimeMs === 0) return t.skip('no creation times');
+    shell(primary, replaceAll.replace('cp -p', 'cp'));
     await replica.peer.text('CONFIG', 'SET', 'replica-on-rollback', 'refuse');
     const old = await started(t, primary);
     await until('the Sentinel knows', () => sentinel.log.includes('+master-rollback'));
@@ -205,63 +215,6 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     await replica.peer.text('REPLICAOF', 'NO', 'ONE');
     await isReplaced(old, replica);
     assert.match(shell(old, 'cat lost-writes*'), /too-early/);
-  });
-
-  test('a directory that is restored in place after a save and a crash stays', async (t) => {
-    const [primary, replica] = await watchedPair(t);
-    shell(primary, 'mkdir backup && cp -p dump.rdb .dump.rdb.own backup');
-    await primary.peer.text('SAVE');
-    await kill(primary);
-    shell(primary, 'cp -pR backup/. .');
-    await isRestored(t, [primary, replica], 'a replica knows that later ones were saved');
-  });
-
-  for (const [line, isRestore] of [
-    ['cp -pR backup/. .', true],
-    ['for f in appendonlydir/*.incr.aof; do cat backup/$f >$f; done', false],
-  ] as const) {
-    test(`the AOF loses a synced write by ${line} (a restore: ${isRestore})`, async (t) => {
-      const args = ['--appendonly', 'yes', '--appendfsync', 'always'];
-      const [primary, replica] = await Promise.all([
-        nodeOf(t, starling, args),
-        nodeOf(t, starling),
-      ]);
-      await replicateFrom(replica, primary);
-      await watch(t, ownSentinel, [`sentinel monitor ours 127.0.0.1 ${primary.port} 1`]);
-      await primary.peer.text('SET', 'saved', '1');
-      await until(() => shell(primary, 'cat .dump.rdb.own').includes('sentinel 1'));
-      shell(primary, 'mkdir backup && cp -pR appendonlydir .dump.rdb.own backup');
-      await primary.peer.text('SET', 'later', '1');
-      // The next tick reports the fsync.
-      const uptime = async () => Number(await info(primary, 'uptime_in_seconds'));
-      const seconds = await uptime();
-      await until(async () => (await uptime()) > seconds + 1);
-      await kill(primary);
-      shell(primary, line);
-      const old = await started(t, primary, args);
-      await (isRestore ? hasKeys(replica, 1) : isReplaced(old, replica));
-    });
-  }
-
-  test('cp -p of the latest snapshot after a shutdown without a save is a restore', async (t) => {
-    const [primary, replica] = await watchedPair(t);
-    await primary.peer.text('CONFIG', 'SET', 'save', '');
-    shell(primary, 'cp -p dump.rdb backup');
-    await primary.peer.end();
-    assert.equal(shell(primary, 'find backup -newer dump.rdb'), '');
-    shell(primary, 'cp -p backup dump.rdb');
-    await isRestored(t, [primary, replica], 'the RDB file is not the one that this server left');
-  });
-
-  test('a shutdown without a save leaves the file time alone in plain replication', async (t) => {
-    const [primary, replica] = await Promise.all([nodeOf(t, starling), nodeOf(t, starling)]);
-    await replicateFrom(replica, primary);
-    await fill(primary, replica, 'older');
-    await primary.peer.text('CONFIG', 'SET', 'save', '');
-    const modifiedMs = () => statSync(join(primary.peer.directory, 'dump.rdb')).mtimeMs;
-    const before = modifiedMs();
-    await primary.peer.end();
-    assert.equal(modifiedMs(), before);
   });
 
   test('with semi-synchronous writes, a failover follows SHUTDOWN NOSAVE', async (t) => {
@@ -339,7 +292,7 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
   });
 
   for (const [line, keys] of [
-    ['cp -p backup dump.rdb', '1'],
+    ['cp -p backup dump.rdb && touch dump.rdb', '1'],
     ['chown -R $(id -u) .', '2'],
   ]) {
     test(`${line} leaves ${keys} of 2 keys if CONFIG SET enabled the AOF`, async (t) => {
@@ -357,7 +310,7 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
 
   for (const [line, keys] of [
     ['rm -r appendonlydir && cp -R backup appendonlydir', '1'],
-    ['cp -p backup/* appendonlydir', '1'],
+    ['cp -p backup/* appendonlydir && touch appendonlydir/*', '1'],
     ['chown -R $(id -u) .', '0'],
   ]) {
     test(`${line} leaves ${keys} of the AOF's keys after a run without the AOF`, async (t) => {

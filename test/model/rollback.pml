@@ -1,18 +1,15 @@
 /*
  * A model of the rule in src/topologies/replication/restart/rollback.ts, for the Spin model checker. Three servers
  * write, replicate, save, fail over, and restart from their own file, from none, or from a file
- * that an operator has put there or chosen with SHUTDOWN NOSAVE. A primary can also restart from a
- * copy of its whole directory, which looks like its own. The Sentinels can lose and regain their
- * quorum. rollback.test.ts sets the bounds of each search.
+ * that an operator has put there or chosen with SHUTDOWN NOSAVE. The Sentinels can lose and regain
+ * their quorum. rollback.test.ts sets the bounds of each search.
  *
  * The rule sees only replication IDs and offsets. The assertions see the set of writes in each
  * data set:
  *
  *   isLossless    a replica that claims a rollback has every write that the primary loaded
  *   isNeeded      it also has a write that the primary lacks
- *   isRestored    a primary that was restored is not displaced. After a copy of the directory,
- *                 that applies to the replicas that know of a later save
- *   isGenuine     a replica never makes a crash count as a restore
+ *   isRestored    a primary that was restored is not displaced
  *   isLasting     after a later crash, only a replica that has followed the restore can claim a
  *                 rollback
  *   isTimely      a displaced primary has acknowledged no write since the replicas reconnected
@@ -52,13 +49,11 @@
 #define SECOND_RESTART 11
 #define REFUSE_IN_DOUBT 12
 #define END_OF_RESTORE 13
-#define RECALL_VERSION 14
-#define NEW_VERSION 15
 #define RULE(rule) (without != rule)
 
 /* The bounds come from the environment, so that one compiled verifier runs all searches. */
-hidden byte without, refuses, hasVersions;
-byte writes, pings, saves, restarts, failovers, outages, backups;   /* how many remain */
+hidden byte without, refuses;
+byte writes, pings, saves, restarts, failovers, outages;   /* how many remain */
 
 c_decl {
   \#define BOUND(name) (getenv(name) ? atoi(getenv(name)) : 0)
@@ -67,20 +62,17 @@ c_decl {
 /* Offsets count from 1, and `ends` is 0 for a stream that the data does not descend from. */
 typedef Data { byte id; byte ends[IDS]; byte lastWrite; byte set }
 
-Data memory[SERVERS], disk[SERVERS], loaded, backup, blank;
+Data memory[SERVERS], disk[SERVERS], loaded, blank;
 byte primary, nextId, source = SUPERSEDED;
 bool hasClaim[SERVERS], isLive[SERVERS], wasInSync[SERVERS];
 /* A replica that waits for a failover also asks for it if there is a quorum. */
 bit waits[SERVERS], asks[SERVERS];
 /* The primary's file counts as restored, and the replica has not synced since that restore. */
 bool hasRestoredFile, missedRestore[SERVERS];
-/* The versions of the primary's files (files-version.ts), and those that replicas remember. */
-byte version, lastVersion, backupVersion, known[SERVERS];
-bool isCopy;
 bool hasQuorum = true;
 bool isLate, hasNewWrites, hasLateWrites;
 hidden byte i, shared, reach, isRolledBack, isLossless, isNeeded, isRestored, isTimely, isProtected;
-hidden byte isSuspect, isAvailable, isLasting, isGenuine;
+hidden byte isSuspect, isAvailable, isLasting;
 
 #define OFFSET(data) data.ends[data.id]
 #define MIN(a, b) (a < b -> a : b)
@@ -102,19 +94,11 @@ inline newStream(origin) {
   skip
 }
 
-inline newVersion() {
-  lastVersion = lastVersion + hasVersions; version = lastVersion;
-  for (i : 0 .. SERVERS - 1) {
-    known[i] = (i != primary && memory[i].id == P.id -> version : known[i])
-  }
-  skip
-}
-
 inline promote(s) {
-  primary = s; hasRestoredFile = false; isCopy = false; version = lastVersion;
-  copy(loaded, blank); copy(backup, blank);
+  primary = s; hasRestoredFile = false;
+  copy(loaded, blank);
   for (i : 0 .. SERVERS - 1) {
-    wasInSync[i] = false; waits[i] = false; missedRestore[i] = false; known[i] = 0;
+    wasInSync[i] = false; waits[i] = false; missedRestore[i] = false;
     hasClaim[i] = hasClaim[i] && RULE(OUTLIVE_FAILOVER)
   }
   newStream((RULE(ONLY_STARTUP_DATA) -> SUPERSEDED : NOTHING))
@@ -135,7 +119,7 @@ inline restart(s, origin) {
     newStream(origin)
   :: else -> copy(memory[s], disk[s]); waits[s] = false; asks[s] = false; wasInSync[s] = false
   fi;
-  hasClaim[s] = OFFSET(disk[s]) > 0; isLive[s] = false; known[s] = 0
+  hasClaim[s] = OFFSET(disk[s]) > 0; isLive[s] = false
 }
 
 /* judgeRestart */
@@ -165,28 +149,10 @@ inline endRestore() {
     disk[primary].id = P.id
   :: else
   fi;
-  if
-  :: version < lastVersion && RULE(NEW_VERSION) -> newVersion()
-  :: else
-  fi;
-  hasRestoredFile = false; isCopy = false
-}
-
-/* OwnFiles.recalled */
-inline recall(s) {
-  if
-  :: source == OWN && known[s] > version && RULE(RECALL_VERSION) ->
-    isGenuine = isCopy;
-    assert(isGenuine);
-    source = OTHER; hasRestoredFile = true;
-    for (i : 0 .. SERVERS - 1) { missedRestore[i] = true }
-    skip
-  :: else
-  fi
+  hasRestoredFile = false
 }
 
 inline handshake(s) {
-  recall(s);
   judge(memory[s]);
   isRolledBack = isRolledBack && hasClaim[s];
   isLossless = !isRolledBack || ((hasNewWrites -> loaded.set : P.set) & ~memory[s].set) == 0;
@@ -217,7 +183,7 @@ inline handshake(s) {
       fi;
       copy(memory[s], P);
       endRestore();
-      wasInSync[s] = false; missedRestore[s] = false; known[s] = version;
+      wasInSync[s] = false; missedRestore[s] = false;
       hasClaim[s] = true; isLive[s] = true; hasClaim[primary] = true; isLive[primary] = true
     fi
   fi
@@ -236,24 +202,14 @@ proctype Server(byte s) {
   :: d_step { s == primary && !hasQuorum -> hasQuorum = true }
   :: d_step { s != primary -> handshake(s) }
   :: d_step { saves > 0 -> saves--;
-      hasRestoredFile = hasRestoredFile && s != primary; copy(disk[s], memory[s]);
-      if
-      :: s == primary -> newVersion()
-      :: else
-      fi }
-  :: d_step { s == primary && backups > 0 && OFFSET(disk[s]) > 0 && !hasRestoredFile ->
-      backups--; copy(backup, disk[s]); backupVersion = version }
-  :: d_step { s == primary && restarts > 0 && OFFSET(backup) > 0 ->
-      copy(disk[s], backup); version = backupVersion; isCopy = true;
-      for (i : 0 .. SERVERS - 1) { missedRestore[i] = false }
-      restart(s, OWN) }
+      hasRestoredFile = hasRestoredFile && s != primary; copy(disk[s], memory[s]) }
   :: d_step { restarts > 0 && OFFSET(disk[s]) > 0 && !(s == primary && hasRestoredFile) ->
       restart(s, OWN) }
   :: d_step { restarts > 0 && OFFSET(disk[s]) > 0 && s == primary -> restart(s, OTHER) }
   :: d_step { restarts > 0 -> copy(disk[s], blank); restart(s, NOTHING) }
   :: d_step { s != primary && failovers > 0 -> failovers--; promote(s) }
   :: d_step { asks[s] && hasQuorum && nextId + restarts + failovers < IDS - 1 ->
-      isRestored = (isCopy -> source == NOTHING || known[s] <= version : source != OTHER);
+      isRestored = source != OTHER;
       isTimely = !hasLateWrites;
       assert(isRestored); assert(isTimely);
       promote(s) }
@@ -266,7 +222,6 @@ init {
       without = BOUND("without"); refuses = BOUND("refuses"); now.outages = BOUND("outages");
       now.writes = BOUND("writes"); now.pings = BOUND("pings"); now.saves = BOUND("saves");
       now.restarts = BOUND("restarts"); now.failovers = BOUND("failovers");
-      now.backups = BOUND("backups"); hasVersions = now.backups > 0;
     };
     d_step {
       for (i : 0 .. SERVERS - 1) { memory[i].ends[0] = 1; hasClaim[i] = true; isLive[i] = true }

@@ -31,11 +31,6 @@ const searches = [
     needs: ['QUORUM', 'END_OF_RESTORE'],
   },
   {
-    name: 'a restore of the whole directory',
-    bounds: { writes: 1, saves: 2, restarts: 2, backups: 1 },
-    needs: ['RECALL_VERSION', 'NEW_VERSION'],
-  },
-  {
     name: 'replicas that refuse',
     bounds: { writes: 2, saves: 1, restarts: 2, refuses: 1 },
     needs: ['REFUSE_IN_DOUBT'],

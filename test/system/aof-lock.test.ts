@@ -168,3 +168,32 @@ test('systemd-tmpfiles keeps a lock', { skip: !hasTmpfiles && 'needs systemd' },
   spawnSync('systemd-tmpfiles', ['--clean', '-'], { input: `e ${lock} - - - 0\n` });
   assert.deepEqual(readdirSync(lock), names);
 });
+
+test('a replica without options keeps its own files in the directory of its primary', async (t) => {
+  const directory = scratchDirectory(t);
+  const ports = [await freePort(), await freePort()];
+  const start = async (i: number): Promise<[Program, Client]> => {
+    const args = ['--port', `${ports[i]}`, '--bind', '127.0.0.1'];
+    const program = new Program(t, [...args, '--repl-diskless-sync-delay', '0'], { directory });
+    await program.line('Ready to accept connections');
+    return [program, await Client.connect(t, ports[i])];
+  };
+  const [[primary, first], [replica, second]] = [await start(0), await start(1)];
+  await first.run('SET', 'k', 'primary');
+  await second.run('REPLICAOF', '127.0.0.1', `${ports[0]}`);
+  await replica.line('Background AOF rewrite finished successfully');
+  await second.run('REPLICAOF', 'NO', 'ONE');
+  await second.run('SET', 'k', 'replica');
+  await second.run('SAVE');
+  const twin = new Program(t, ['--port', `${ports[0]}`, '--bind', '127.0.0.1'], { directory });
+  assert.equal((await twin.end()).code, 1);
+  assert.match(twin.output, /Address already in use/i);
+  for (const program of [primary, replica]) {
+    program.signal('SIGKILL');
+    await program.end();
+  }
+  // The other order must not exchange their files.
+  const [[, asReplica], [, asPrimary]] = [await start(1), await start(0)];
+  assert.equal(await asPrimary.run('GET', 'k'), 'primary');
+  assert.equal(await asReplica.run('GET', 'k'), 'replica');
+});

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -37,10 +37,9 @@ test('a Raft group takes a write', async (t) => {
   assert.equal(await (await Client.connect(t, group.port)).run('SET', 'a', '1'), 'OK');
 });
 
-test('files that are restored in place, with their record, count as restored', async (t) => {
+test('a touched file counts as restored', async (t) => {
   const dir = scratchDirectory(t);
-  if (statSync(dir).birthtimeMs === 0) return t.skip('no creation times');
-  const args = ['--dir', dir, '--repl-diskless-sync-delay', '0'];
+  const args = ['--dir', dir, '--save', '', '--repl-diskless-sync-delay', '0'];
   const run = async (): Promise<string | undefined> => {
     const { port, program } = await startProgram(t, args);
     const replica = await startProgram(t, ['--replicaof', '127.0.0.1', `${port}`]);
@@ -54,12 +53,8 @@ test('files that are restored in place, with their record, count as restored', a
     return source;
   };
   await run();
-  const record = join(dir, '.dump.rdb.own');
-  const backup = readFileSync(record, 'latin1');
   assert.equal(await run(), 'own');
-  // Only the record's last lines identify the file that holds it.
-  const [own, old] = [readFileSync(record, 'latin1'), backup].map((it) => it.split(/^(?=id|cre)/m));
-  writeFileSync(record, [own[0], ...old.slice(1)].join(''));
+  utimesSync(join(dir, 'dump.rdb'), new Date(), new Date());
   assert.equal(await run(), 'other');
 });
 

@@ -14,7 +14,7 @@ export function startServer(
     platform,
     args: [
       ...['--bind', '0.0.0.0', '--port', String(serverPort), '--protected-mode', 'no'],
-      ...['--enable-debug-command', 'yes'],
+      ...['--enable-debug-command', 'yes', '--appendonly', 'no'],
       ...more,
     ],
     reportError: (text) => platform.log.write(text),

@@ -29,6 +29,8 @@ export class SimServer {
   /** The platform of the current run. */
   platform: Platform | undefined;
   configFile: string | undefined;
+  /** The arguments that precede those of `start`. */
+  persistence: readonly string[] = ['--save', ''];
   /** Called at each start, before the data is loaded. */
   prepared: (server: Server) => void = () => {};
   readonly #clientPlatform: Platform;
@@ -51,7 +53,7 @@ export class SimServer {
     const file = this.configFile === undefined ? [] : [this.configFile];
     start({
       platform,
-      args: [...file, '--bind', '0.0.0.0', '--protected-mode', 'no', '--save', '', ...args],
+      args: [...file, '--bind', '0.0.0.0', '--protected-mode', 'no', ...this.persistence, ...args],
       reportError: (text) => platform.log.write(text),
       prepared: this.prepared,
       started: (server) => {

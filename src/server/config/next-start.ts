@@ -87,7 +87,11 @@ function settingOf(config: Config, name: string): string {
 
 /** False for values that start-up adjusts, takes from elsewhere, or uses only once. */
 function comesFromConfiguration({ config, raft }: Runtime, name: string): boolean {
-  if (name === 'dir' || name === 'maxclients') return config.changes.has(name);
+  if (
+    ['dir', 'dbfilename', 'appenddirname', 'maxclients'].includes(name) &&
+    !config.changes.has(name)
+  )
+    return false;
   if (name.startsWith('restore-') || isExcludedFromRewrite(name, config)) return false;
   if (raft === undefined) return true;
   const isIgnored = ['appendonly', 'raft-members', 'replicaof'].includes(name);

@@ -97,14 +97,19 @@ export function loadOwnFiles(server: Server, done: Done<undefined>, arriving?: A
     done(unread);
     return;
   }
-  const isAof = dataFiles.choose() === 'aof';
+  const loads = dataFiles.choose();
+  if (loads instanceof Failure) {
+    done(loads);
+    return;
+  }
+  const isAof = loads === 'aof';
   const lacksAof = !isAof && config.bool('appendonly') && raft === undefined;
   runSteps(
     [
       (next) => (isAof ? loadLog(server, next) : loadSnapshot(server, next, arriving)),
+      always(() => dataFiles.loaded()),
       (next) => (lacksAof ? createLog(server, next) : next(undefined)),
       always(() => aof.log.deleteHistoryNow()),
-      always(() => dataFiles.loaded()),
       () => done(undefined),
     ],
     done,

@@ -56,7 +56,7 @@ function loadArriving(
     if (pending === 0) return;
     pending = failed === undefined ? pending - 1 : 0;
     if (pending > 0) return;
-    if (isKept) dataFiles.ownRdb();
+    if (isKept) dataFiles.rdbRestored();
     else directory.disk.unlinkNow(target);
     done(failed);
   };

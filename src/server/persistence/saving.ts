@@ -26,7 +26,7 @@ import {
   type RdbFilePlan,
   temporaryPath,
 } from '../../database/persistence/rdb-file.ts';
-import type { AofRelation } from '../../database/persistence/restart/data-files.ts';
+import type { Relation } from '../../database/persistence/restart/record.ts';
 import { lackOfMemory, rootsOf } from '../../database/persistence/snapshot-jobs.ts';
 import type { Server } from '../server.ts';
 import { type FileUse, rdbFormat } from './rdb-format.ts';
@@ -57,7 +57,7 @@ interface BackgroundSave {
   readonly startedMs: number;
   readonly dirtyBefore: number;
   readonly plan: RdbFilePlan;
-  readonly relation: AofRelation;
+  readonly relation: Relation;
   readonly ended: Done<undefined>;
   isCancelled: boolean;
   /** True if a foreground save has written newer data since this job started. */
@@ -125,18 +125,20 @@ export class Saving {
 
   /** Logs a warning if save points are configured and the directory is not writable. */
   warnIfUnwritable(): void {
-    const { config, directory, platform } = this.#server;
-    if (config.savePoints().length === 0) return;
-    const { disk } = platform;
+    const { config } = this.#server;
+    const why = config.savePoints().length === 0 ? undefined : this.whyUnwritable();
+    if (why === undefined) return;
+    this.#log('warning', `WARNING: The data set cannot be saved in ${config.directory()}: ${why}`);
+  }
+
+  whyUnwritable(): string | undefined {
+    const { directory, platform } = this.#server;
     const path = directory.temporaryPath('save');
-    const file = disk.openNow(path, 'write');
-    if (file instanceof Failure) {
-      const where = `${config.directory()}: ${file.message}`;
-      this.#log('warning', `WARNING: The data set cannot be saved in ${where}`);
-      return;
-    }
+    const file = platform.disk.openNow(path, 'write');
+    if (file instanceof Failure) return file.message;
     file.closeNow();
-    disk.unlinkNow(path);
+    platform.disk.unlinkNow(path);
+    return undefined;
   }
 
   /** Saves synchronously. */
@@ -357,7 +359,7 @@ export class Saving {
     this.failuresInARow = 0;
     this.#wasOutrun = false;
     this.#refuseWrites();
-    this.#server.replication.ownFiles.saved();
+    this.#server.dataFiles.saved();
   }
 
   /** Applies `stop-writes-on-bgsave-error`. */
@@ -367,7 +369,7 @@ export class Saving {
     refusals.cannotSave(!this.isOk && isStrict && !this.#wasOutrun);
   }
 
-  #moveOf(plan: RdbFilePlan, relation: AofRelation): Move {
+  #moveOf(plan: RdbFilePlan, relation: Relation): Move {
     const path = pathIn(plan.directory, plan.target);
     return this.#server.dataFiles.rdbMove(temporaryPath(plan), path, { relation });
   }

@@ -3,6 +3,8 @@
 import { rmSync } from 'node:fs';
 import { unicodeText } from '../../common/base/byte-text.ts';
 import { Failure } from '../../common/platform/failure.ts';
+import { blankRecord, recordPathOf } from '../../database/persistence/restart/record.ts';
+import { writeRecord } from '../../database/persistence/restart/record-file.ts';
 import { changeId } from '../../server/services/backup/change-search.ts';
 import { originPath, writeOriginFile } from '../../server/services/backup/history/origin-file.ts';
 import { Restore } from '../../server/services/backup/restore.ts';
@@ -74,7 +76,11 @@ async function toDirectory(context: Context, part: Part): Promise<number> {
   if (isSnapshot) {
     const path = `${directory}/dump.rdb`;
     required(await outcome<undefined>((done) => reader(context, part).toFile(path, done)));
-  } else await writeLog(context, part, directory);
+  } else {
+    await writeLog(context, part, directory);
+    const record = { ...blankRecord, aofUse: 'sole' } as const;
+    required(writeRecord(platform, recordPathOf(directory, 'dump.rdb'), { record, sync: 'now' }));
+  }
   // A server that backs this data up to the same place continues from the restored history.
   const { history } = part.source;
   if (history !== undefined) {

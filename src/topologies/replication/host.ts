@@ -45,8 +45,6 @@ export interface ReplicationHost extends DataFilesHost {
   readonly ownPort: number;
   /** Runs `work` as a separate event. */
   event(work: () => void): void;
-  /** Lets `send` flush connections when the turn will never end. */
-  sendBeforeExit(send: (end: TurnEnd) => void): void;
   /** Returns 40 random hexadecimal digits. */
   randomId(): string;
   /** Must be called when a consumer joins or leaves the change feed. */
@@ -78,6 +76,8 @@ interface HostClients {
 }
 
 interface HostAof {
+  /** Set if CONFIG SET cannot turn the AOF off. */
+  readonly whyRequired: string | undefined;
   readonly log: AppendOnlyLog;
   /** Stops the AOF, because the data set is about to be replaced. */
   suspend(): void;

@@ -434,7 +434,7 @@ export class Replication {
   /** True if `endTurn` has work to do. */
   get hasOutput(): boolean {
     const hasGrown = this.history.offset !== this.#sentOffset;
-    return hasGrown || this.producer.hasOutput || this.syncWrites.isDue || this.replicas.hasReport;
+    return hasGrown || this.producer.hasOutput || this.syncWrites.isDue;
   }
 
   endTurn(end: TurnEnd): void {

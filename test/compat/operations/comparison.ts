@@ -175,7 +175,7 @@ export class Comparison {
     const aof = site.read(server.machine, 'data/appendonlydir/appendonly.aof.manifest');
     const snapshot = site.read(server.machine, 'data/dump.rdb');
     if (!isOwn) notes.otherFile = undefined;
-    const isAofOlder = !notes.isAofOn && (copy?.file !== 'aof' || copy.isSkipped);
+    const isAofOlder = !notes.isAofOn && copy !== 'aof';
     if (
       server.hasAof &&
       is === 'upgrade' &&

@@ -1,7 +1,5 @@
 /** The shell commands with which an operator copies and touches a server's files. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 
 export const fileNames = { rdb: 'dump.rdb', aof: 'appendonlydir' };
 export type FileKind = keyof typeof fileNames;
@@ -41,12 +39,4 @@ export const restoreMarks = {
 
 export function shell(cwd: string, script: string, ...args: string[]): void {
   execFileSync('sh', ['-c', script, 'sh', ...args], { cwd });
-}
-
-/** The contents and modification times of a file, or of a directory's files. */
-export function fingerprintOf(path: string): string {
-  if (!existsSync(path)) return '';
-  const stats = statSync(path);
-  if (stats.isFile()) return `${stats.mtimeMs} ${readFileSync(path, 'latin1')}`;
-  return `${readdirSync(path).map((name) => fingerprintOf(join(path, name)))}`;
 }

@@ -13,7 +13,6 @@ import {
   directoryTools,
   type FileKind,
   fileNames,
-  fingerprintOf,
   restoreMarks,
   shell,
   touchTools,
@@ -29,11 +28,11 @@ export class HostOperator extends Operator {
   /** The servers whose last run ended with SHUTDOWN NOSAVE. */
   readonly unsaved = new Set<Instance>();
   /** What has been copied back to each server since it stopped. */
-  readonly copied = new Map<Instance, { readonly file: FileKind; readonly isSkipped: boolean }>();
+  readonly copied = new Map<Instance, FileKind>();
   readonly #site: Processes;
   readonly #copies: string;
-  /** The server whose whole directory was copied, and whether it has been killed since. */
-  #directoryCopy: { readonly server: Instance; wasKilled: boolean } | undefined;
+  /** The server whose whole directory was copied. */
+  #directoryCopy: Instance | undefined;
   #migrationTarget: number | undefined;
 
   constructor(settings: Settings, site: Processes) {
@@ -49,7 +48,6 @@ export class HostOperator extends Operator {
     if (server.isUp && ['stop', 'kill', 'nosave'].includes(step.is)) {
       this.unsaved.delete(server);
       this.copied.delete(server);
-      if (this.#directoryCopy !== undefined) this.#directoryCopy.wasKilled = step.is === 'kill';
     }
     if (step.is === 'wipe' || step.is === 'restore') this.copied.delete(server);
     switch (step.is) {
@@ -105,34 +103,26 @@ export class HostOperator extends Operator {
       existsSync(join(this.#copies, fileNames[it])),
     );
     if (server.isUp || file === undefined) return;
-    const path = join(this.#dataOf(server), fileNames[file]);
-    const before = fingerprintOf(path);
     shell(this.#dataOf(server), script, this.#copies, fileNames[file]);
-    if (step.isTouched) shell(this.#dataOf(server), restoreMarks[file]);
+    shell(this.#dataOf(server), restoreMarks[file]);
     server.hasAof = file === 'aof';
-    const isSame = before === fingerprintOf(path);
-    this.copied.set(server, { file, isSkipped: isSame && script === copyTools.rsync });
-    // Otherwise nothing distinguishes the restore from a restart.
-    if (!isSame || this.unsaved.has(server)) server.files = 'restored';
+    this.copied.set(server, file);
+    server.files = 'restored';
   }
 
   *#copyDirectoryOut(server: Instance): Task {
     if (!server.isUp) return;
     yield* super.perform({ is: 'backup' });
     shell(this.#copies, 'cp -a "$1" directory', this.#dataOf(server));
-    this.#directoryCopy = { server, wasKilled: false };
+    this.#directoryCopy = server;
   }
 
   #copyDirectoryBack(server: Instance, step: Extract<Step, { is: 'copy-directory-back' }>): void {
-    if (server.isUp || this.#directoryCopy?.server !== server) return;
-    const snapshot = join(this.#dataOf(server), fileNames.rdb);
-    const before = fingerprintOf(snapshot);
+    if (server.isUp || this.#directoryCopy !== server) return;
     shell(this.#dataOf(server), directoryTools[step.tool], join(this.#copies, 'directory'));
-    if (step.isTouched) shell(this.#dataOf(server), restoreMarks.directory);
-    this.copied.set(server, { file: 'rdb', isSkipped: false });
-    // A crash before the next save can leave exactly the same directory.
-    if (!this.#directoryCopy.wasKilled || before !== fingerprintOf(snapshot))
-      server.files = 'restored';
+    shell(this.#dataOf(server), restoreMarks.directory);
+    this.copied.set(server, 'rdb');
+    server.files = 'restored';
   }
 
   *#move({ isUp, machine, name }: Instance, dns: DnsState): Task {

@@ -14,7 +14,6 @@ const faults = {
   'a restored file that is ignored': 393,
   'flushed keys that return from the AOF': 661,
   'deleted keys that return from a snapshot': 28278,
-  // These and the next seeds restore files without `touch`.
   "MIGRATE to a name's old address": 100_044,
   'a chown that disables a failover': 100_216,
   'an upgrade that ignores the AOF': 100_699,
@@ -33,7 +32,7 @@ const furtherFaults = {
 };
 /** A cluster on small volumes, and a planned failover without `masterauth`. */
 const furtherSeeds = [12, 629];
-/** Restores of an identical file without birth times, which only `touch` reveals. */
+/** Restores of an identical file, which only `touch` reveals. */
 const touchSeeds = [679_136_371, 524_397_142];
 const server = await shippedProgram('starling-server');
 

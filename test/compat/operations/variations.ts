@@ -24,11 +24,10 @@ export type Step =
           rank: number;
           file: FileKind;
           tool: keyof typeof copyTools;
-          isTouched?: true;
         }
       /** The same for the primary's whole directory. */
       | { is: 'copy-directory-out' }
-      | { is: 'copy-directory-back'; tool: keyof typeof directoryTools; isTouched?: true }
+      | { is: 'copy-directory-back'; tool: keyof typeof directoryTools }
       /** A stopped server's name gets a new address, and an empty server gets the old one. */
       | { is: 'move'; rank: number; dns: DnsState }
       /** Sends a key to a name, before and after the name moves to another server. */
@@ -46,9 +45,7 @@ export interface Plan {
 /** Lower seeds mean the same as in the simulator. */
 const variedSeedMin = 100_000;
 /** Lower seeds restore no whole directory. */
-const directorySeedMin = 200_000;
-/** Lower seeds restore files without the `touch` that the manual asks for. */
-export const touchSeedMin = 400_000;
+export const directorySeedMin = 200_000;
 const dnsStates = ['healthy', 'slow', 'failing'] as const;
 
 export function drawPlan(seed: number): Plan {
@@ -71,17 +68,7 @@ export function drawPlan(seed: number): Plan {
   );
   const steps = actions.flatMap((action) => vary(action, settings, random));
   const plan = { settings, steps, hasTraffic: random.chance(0.5) };
-  if (seed < directorySeedMin) return plan;
-  const varied = withDirectoryRestore(plan, random);
-  return seed < touchSeedMin ? varied : withTouch(varied);
-}
-
-function withTouch(plan: Plan): Plan {
-  const steps = plan.steps.map((step): Step => {
-    const isRestore = step.is === 'copy-back' || step.is === 'copy-directory-back';
-    return isRestore ? { ...step, isTouched: true } : step;
-  });
-  return { ...plan, steps };
+  return seed < directorySeedMin ? plan : withDirectoryRestore(plan, random);
 }
 
 /** Also draws the file system. */

@@ -180,6 +180,11 @@ export class Config implements CheckContext {
     return this.#directory.value;
   }
 
+  /** True if the configuration has a `save` line. */
+  get hasGivenSavePoints(): boolean {
+    return this.#save.isFromFile;
+  }
+
   savePoints(): readonly SavePoint[] {
     return this.#save.value.map(({ seconds, changes }) => ({ seconds: Number(seconds), changes }));
   }

@@ -56,6 +56,8 @@ export interface BoolRow extends RowBase {
   readonly sameAs?: Readonly<Record<string, boolean>>;
   /** True if setting the default explicitly means something else than leaving it unset. */
   readonly differsIfGiven?: boolean;
+  /** True if a changed default depends on lines that CONFIG REWRITE adds, so it must be written. */
+  readonly isDefaultImplied?: boolean;
   readonly check?: Check<boolean>;
 }
 

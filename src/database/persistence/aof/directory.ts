@@ -24,8 +24,7 @@ import {
 import { logFileOf, manifestOf } from './unlisted-files.ts';
 
 export class AofDirectory {
-  /** The directory, and the common prefix of the file names. */
-  readonly path: string;
+  /** The common prefix of the file names. */
   readonly logName: string;
   readonly disk: Disk;
   /**
@@ -39,11 +38,14 @@ export class AofDirectory {
   readonly #log: EngineLog;
 
   constructor(config: Config, disk: Disk, log: EngineLog) {
-    this.path = config.text('appenddirname');
     this.logName = config.text('appendfilename');
     this.disk = disk;
     this.#config = config;
     this.#log = log;
+  }
+
+  get path(): string {
+    return this.#config.text('appenddirname');
   }
 
   pathOf(name: string): string {

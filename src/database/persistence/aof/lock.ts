@@ -50,6 +50,11 @@ export class AofLock {
     return refusal;
   }
 
+  /** True if `take` has failed because of a server with the same port or Unix socket. */
+  isHeldAtOwnAddress({ message }: Failure): boolean {
+    return message.includes(`(${this.#detail})`);
+  }
+
   /** True between taking and releasing, even if the file system has no locks. */
   get isTaken(): boolean {
     return this.#directory !== undefined;

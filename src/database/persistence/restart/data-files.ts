@@ -1,46 +1,58 @@
 /**
- * Tracks which of the server's files the data in memory descends from. It chooses the file to load
- * (`file-choice.ts`), and writes the record for the next start.
+ * Keeps the record of this run (`record.ts`), and acts on the choice of a file (`file-choice.ts`).
  *
- * The server destroys only files that it has loaded or written, or that those files contain. Any
- * other file is moved aside (`server/persistence/previous-data.ts`).
- *
- * A file is moved only when it is about to be replaced. Until then, correcting `appendonly` is
- * enough to load it, and another server may be using it.
+ * (1) The server destroys only files that it has loaded or written, or that those files contain.
+ *     Any other file is moved aside (`server/persistence/previous-data.ts`).
+ * (2) A file is moved only when it is about to be replaced. Until then, correcting `appendonly` is
+ *     enough to load it, and another server may be using it.
+ * (3) A snapshot is recorded before it replaces the RDB file, so that no crash leaves a file that
+ *     seems to come from an operator.
  */
-import { latin1Bytes } from '../../../common/base/bytes.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import type { Config } from '../../engine/config/config.ts';
 import type { EngineLog } from '../../engine/engine.ts';
 import type { AppendOnlyLog } from '../aof/log.ts';
-import { loadedFiles, type Manifest } from '../aof/manifest.ts';
+import type { Manifest } from '../aof/manifest.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import type { Move } from '../directory/publish.ts';
 import {
+  changeOf,
   chooseFile,
   type FileChoice,
   type FoundAof,
-  type FoundFiles,
   type FoundRdb,
-  inferAppendOnly,
-  recordOfShortAof,
+  newerOf,
+  type Setting,
+  type Survey,
+  wantsAof,
 } from './file-choice.ts';
-import { readPart, surveyAof, surveyRdb } from './file-survey.ts';
 import {
-  formatStateRecord,
-  parseStateRecord,
+  manifestStamp,
+  type RecordSurvey,
+  surveyAof,
+  surveyRdb,
+  surveyRecord,
+} from './file-survey.ts';
+import {
+  type AofUse,
+  blankRecord,
+  noExtent,
+  type PeerRecord,
   type Relation,
-  recordBytesMax,
-  type StateRecord,
-} from './state-record.ts';
+  type RunEnd,
+  type RunRecord,
+  recordPathOf,
+  stampOf,
+} from './record.ts';
+import { readRecord, writeRecord } from './record-file.ts';
 
 export interface DataFilesHost {
   readonly platform: Platform;
   readonly config: Config;
   readonly log: { readonly write: EngineLog };
   readonly directory: DataDirectory;
-  readonly aof: { readonly log: AppendOnlyLog };
+  readonly aof: { readonly log: AppendOnlyLog; readonly whyRequired: string | undefined };
   readonly previousData: {
     replaceFile(temporary: string, path: string): Failure | undefined;
     keepAof(manifest: Manifest): void;
@@ -49,24 +61,8 @@ export interface DataFilesHost {
   readonly raft: object | undefined;
 }
 
-/** How a snapshot relates to the AOF. Undefined if there is none, or if they are unrelated. */
-export type AofRelation = Relation | undefined;
-
-/** What start-up has found and decided. */
-interface Start {
-  /** The fingerprint of the RDB file, or empty if there was none. */
-  readonly rdb: string;
-  readonly loads: FileChoice['loads'];
-  /** True if `appendonly` was `no`. */
-  readonly isAofDisabled: boolean;
-  /** True if another server is writing the AOF and the record. */
-  readonly isAofTaken: boolean;
-}
-
 /** CONFIG SET can change the path of the RDB file. This many paths are remembered. */
 const pathsMax = 64;
-/** The smallest difference between modification times that `rsync` notices. */
-const markMs = 1000;
 
 export class DataFiles {
   /** True if a rewrite must not delete the AOF that is on disk. */
@@ -77,7 +73,17 @@ export class DataFiles {
   readonly #rdbWritten: () => void;
   /** The fingerprints of the RDB files that may be overwritten, by path. */
   readonly #own = new Map<string, string>();
-  #start: Start = { rdb: '', loads: 'rdb', isAofDisabled: false, isAofTaken: false };
+  #survey: RecordSurvey | undefined;
+  #start: { setting: Setting; loads: FileChoice['loads']; rdb?: string | undefined } = {
+    setting: 'no',
+    loads: 'rdb',
+  };
+  #record = blankRecord;
+  #recordPath: string | undefined;
+  /** The record as it is on disk. Empty if there is none. */
+  #written = '';
+  /** True if another server is writing the AOF and the record. */
+  #isAofTaken = false;
   #descendsFromAof = true;
 
   /** `rdbWritten` is called as soon as the server has replaced its RDB file. */
@@ -91,102 +97,168 @@ export class DataFiles {
   }
 
   get aofPath(): string {
-    return this.#pathOf(this.#server.aof.log.directory.path);
+    return this.#server.directory.pathOf(this.#server.aof.log.directory.path);
   }
 
   get rdb(): FoundRdb | undefined {
     return surveyRdb(this.#server.platform.disk, this.rdbPath);
   }
 
+  get #aof(): FoundAof | undefined {
+    const { directory, manifest } = this.#server.aof.log;
+    return surveyAof(directory, manifest);
+  }
+
   // Start-up.
+
+  /** Returns what the last run left. The first call must come before any data file is changed. */
+  survey(): RecordSurvey {
+    if (this.#survey !== undefined) return this.#survey;
+    const { aof, config, directory } = this.#server;
+    const survey = surveyRecord(aof.log.directory, directory.path, config.text('dbfilename'));
+    this.#survey = survey;
+    this.#record = survey.record ?? blankRecord;
+    if (survey.record !== undefined) this.#written = survey.isCurrent ? textOf(survey.record) : '-';
+    this.#ownRdb(this.rdbPath);
+    if (survey.mustRewrite) this.#write({});
+    this.#record = { ...this.#record, end: 'crash' };
+    return survey;
+  }
+
+  /** When the last run saved the RDB file, if that is unchanged and may lack its writes. Else 0. */
+  get outdatedRdbMs(): number {
+    const { rdb, record } = this.survey();
+    if (rdb === undefined || record === undefined || record.end === 'saved') return 0;
+    return changeOf(rdb, record.rdb) === 'none' ? Math.max(1, record.savedMs) : 0;
+  }
+
+  get #found(): Survey {
+    const manifest = manifestStamp(this.#server.aof.log.directory);
+    return { ...this.survey(), rdb: this.rdb, aof: this.#aof, manifest };
+  }
+
+  get #setting(): Setting {
+    const { config, raft } = this.#server;
+    // In Raft mode, `appendonly` has no other effect, so the configuration may omit it.
+    if (raft !== undefined && this.#aof === undefined) return 'no';
+    if (raft !== undefined && !config.bool('appendonly')) return 'default';
+    if (config.bool('appendonly')) return config.isGiven('appendonly') ? 'yes' : 'default';
+    const saves = config.savePoints().length > 0;
+    if (config.isGiven('appendonly')) return saves ? 'no' : 'off';
+    return saves ? 'save' : 'cache';
+  }
 
   /** Returns what `choose` would decide. The manifest must have been read. */
   preview(): FileChoice {
-    const { config } = this.#server;
-    const found = this.#found;
-    const stated = config.savePoints().length === 0 ? 'both' : 'aof';
-    const off = config.isGiven('appendonly') ? stated : 'nothing';
-    const choice = chooseFile(found, config.bool('appendonly'), off);
-    const isLogged = choice.loads === 'aof' && found.rdb?.fingerprint === this.loggedRdb;
+    const choice = chooseFile(this.#found, this.#setting);
+    const isLogged = choice.loads === 'aof' && this.rdb?.fingerprint === this.loggedRdb;
     return isLogged ? { ...choice, isOtherUnique: false } : choice;
   }
 
-  /** See `inferAppendOnly`. */
-  hadAof(isConfigured: boolean): boolean {
-    // Loading reports a failure.
-    const unread = this.#server.aof.log.readManifest();
-    return unread === undefined && inferAppendOnly(this.#found, isConfigured);
-  }
-
-  get #found(): FoundFiles {
-    return { rdb: this.rdb, aof: this.#aof, record: this.#readRecord() };
-  }
-
   /** Decides which file to load, and warns about the other. An AOF that is loaded stays on. */
-  choose(): FileChoice['loads'] {
-    const { aof, config, log } = this.#server;
-    const isAofDisabled = !config.bool('appendonly');
-    const wanted = this.preview();
-    const isAofTaken =
-      wanted.loads === 'aof' && isAofDisabled && aof.log.lock.takeNow() !== undefined;
-    const choice: FileChoice = isAofTaken ? { loads: 'rdb', isOtherUnique: true } : wanted;
-    const { because, isOtherUnique, loads } = choice;
+  choose(): 'rdb' | 'aof' | Failure {
+    const { aof, config } = this.#server;
+    const found = this.#found;
+    const setting = this.#setting;
+    let choice = this.preview();
+    const mayBeInUse = found.aof !== undefined && !wantsAof(setting);
+    this.#isAofTaken = mayBeInUse && aof.log.lock.takeNow() !== undefined;
+    if (this.#isAofTaken) choice = { loads: 'rdb', because: '', isOtherUnique: true };
+    const { isOtherUnique, loads } = choice;
+    if (loads === 'neither') return this.#refusal(choice);
+    this.#start = { setting, loads, rdb: found.rdb?.fingerprint };
     if (loads === 'aof' && isOtherUnique) this.#own.clear();
-    this.#start = { rdb: this.rdb?.fingerprint ?? '', loads, isAofDisabled, isAofTaken };
     this.keepsAof = loads === 'rdb' && isOtherUnique;
-    this.#descendsFromAof = !this.keepsAof || because !== undefined;
-    if (because !== undefined || isOtherUnique) log.write('warning', this.#explain(choice));
-    if (loads === 'aof' && isAofDisabled) config.decide('appendonly', 'yes');
+    this.#descendsFromAof = !this.keepsAof || wantsAof(setting);
+    this.#explain(choice);
+    if (loads === 'aof') config.decide('appendonly', 'yes');
+    const isKnown = found.rdb?.fingerprint === found.record?.rdb?.fingerprint;
+    let newer = isKnown ? newerOf(found) : 'neither';
+    if (loads === 'rdb' && newer !== 'same' && this.#descendsFromAof) newer = 'rdb';
+    if (loads === 'aof' && (newer === 'rdb' || newer === 'neither')) {
+      newer = isOtherUnique ? 'neither' : 'aof';
+    }
+    this.#record = {
+      ...this.#record,
+      ...this.#rdbFacts(found.rdb),
+      manifest: found.manifest,
+      relation: {
+        newer: newer === 'short' ? 'neither' : newer,
+        extent: found.aof?.extent ?? noExtent,
+      },
+      aofUse: loads === 'aof' ? this.#aofUse : 'off',
+    };
     return loads;
   }
 
-  /** Called before the first write, which a disabled AOF would miss. */
+  /** Called when the chosen file is loaded, before anything is written to an AOF. */
   loaded(): void {
-    if (this.#start.isAofTaken) return;
-    if (!this.#isSwitchedOn) this.#forgetSwitch();
-    if (this.#start.loads !== 'aof') return;
-    // Loading may have removed a damaged end, which `choose` took for writes.
     const found = this.#found;
-    const record = recordOfShortAof(found);
-    const isUnrelated = (record ?? found.record)?.relation.is === 'unrelated';
-    const choice = chooseFile(found, true);
-    if (isUnrelated && choice.isOtherUnique && this.#own.delete(this.rdbPath)) {
-      this.#server.log.write('warning', this.#explain(choice));
+    const { knowsAof, rdb, record } = found;
+    const wasApart =
+      knowsAof && record?.relation.newer === 'neither' && changeOf(rdb, record.rdb) === 'none';
+    // Loading may have removed a damaged end, which `choose` took for writes.
+    const isApart = this.#start.loads === 'aof' && (wasApart || newerOf(found) === 'short');
+    if (isApart && rdb?.isEmpty === false && this.#own.delete(this.rdbPath)) {
+      this.#explain({ loads: 'aof', because: '', isOtherUnique: true });
     }
-    if (record !== undefined) this.#writeRecord(record, false);
+    const newer = isApart ? 'neither' : this.#record.relation.newer;
+    this.#write({ relation: { newer, extent: found.aof?.extent ?? noExtent } }, true);
   }
 
-  #explain({ because, loads }: FileChoice): string {
+  #explain({ because, isOtherUnique, loads }: FileChoice): void {
     const { aofPath, rdbPath } = this;
-    const setting = `appendonly is ${this.#start.isAofDisabled ? 'no' : 'yes'}`;
+    const { log } = this.#server;
+    const { setting } = this.#start;
     const aof = `the AOF in ${aofPath}`;
-    if (because !== undefined) {
-      const reason = `although ${setting}, because ${because}.`;
-      return loads === 'rdb'
-        ? `Loading ${rdbPath} ${reason}`
-        : `Loading ${aof} ${reason} The AOF stays enabled.`;
+    const stated = `appendonly is ${wantsAof(setting) ? 'yes' : 'no'}`;
+    if ((loads === 'aof') !== wantsAof(setting) && because !== '') {
+      const although = setting === 'default' ? '' : ` although ${stated}`;
+      const level = setting === 'default' && !isOtherUnique ? 'notice' : 'warning';
+      const line = `Loading ${loads === 'aof' ? aof : rdbPath}${although}, because ${because}.`;
+      log.write(level, loads === 'aof' ? `${line} The AOF stays enabled.` : line);
+    } else if (isOtherUnique) {
+      const [other, remedy] =
+        loads === 'aof'
+          ? [rdbPath, `stop the server with SHUTDOWN NOSAVE and move ${aofPath} away`]
+          : [aof, 'start the server with appendonly yes'];
+      log.write(
+        'warning',
+        `WARNING: Not loading ${other}, because ${stated}. It may have newer or other data. To ` +
+          `load it, ${remedy}. If it is obsolete, delete it.`,
+      );
     }
-    const [other, remedy] =
-      loads === 'aof'
-        ? [rdbPath, `stop the server with SHUTDOWN NOSAVE and move ${aofPath} away`]
-        : [aof, 'start the server with appendonly yes'];
-    return (
-      `WARNING: Not loading ${other}, because ${setting}. It may have newer or other data. To ` +
-      `load it, ${remedy}. If it is obsolete, delete it.`
+  }
+
+  #refusal({ because }: FileChoice): Failure {
+    const { aofPath, rdbPath } = this;
+    return new Failure(
+      'EINVAL',
+      `${rdbPath} and the AOF in ${aofPath} may have different data, and ${because}. To load ` +
+        `the AOF, start the server once with --appendonly yes. To load the RDB file, move ` +
+        `${aofPath} away. Exiting.`,
     );
   }
 
   // The RDB file.
 
+  /** Called when a restore from a backup has written the RDB file. */
+  rdbRestored(): void {
+    this.#ownRdb(this.rdbPath);
+    this.#write(this.#rdbFacts(this.rdb));
+  }
+
+  #rdbFacts(found: FoundRdb | undefined): Pick<RunRecord, 'rdb' | 'savedMs'> {
+    const { rdb, savedMs } = this.#current;
+    const isSame = changeOf(found, rdb) === 'none';
+    return { rdb: stampOf(found), savedMs: isSame ? savedMs : (found?.modifiedMs ?? 0) };
+  }
+
   /** Allows the RDB file that is there now to be overwritten. */
-  ownRdb(path: string = this.rdbPath): void {
+  #ownRdb(path: string): void {
     const found = surveyRdb(this.#server.platform.disk, path);
     if (this.#own.size >= pathsMax) this.#own.clear();
     if (found !== undefined) this.#own.set(path, found.fingerprint);
-  }
-
-  get isRdbOwn(): boolean {
-    return this.rdb?.fingerprint === this.#own.get(this.rdbPath);
   }
 
   /** Has the file that start-up loaded kept when it is replaced, unless that has happened. */
@@ -195,165 +267,128 @@ export class DataFiles {
     else if (this.#own.get(this.rdbPath) === this.#start.rdb) this.#own.delete(this.rdbPath);
   }
 
-  /** The relation of a snapshot that is taken now. */
-  get relation(): AofRelation {
-    const aof = this.#descendsFromAof ? this.#aof?.extent : undefined;
+  /** How a snapshot that is taken now relates to the AOF. */
+  get relation(): Relation {
+    const extent = this.#aof?.extent ?? noExtent;
     const { state, stream } = this.#server.aof.log;
-    if (aof === undefined || state !== 'on') return aof && { is: 'rdb-newer', aof };
+    if (state !== 'on') return { newer: this.#descendsFromAof ? 'rdb' : 'neither', extent };
     // The snapshot also has the buffered changes, which never reach the AOF if the disk stays full.
-    const [base, increment, bytes] = aof;
-    return { is: 'same', aof: [base, increment, bytes + stream.length] };
+    return { newer: 'same', extent: [extent[0], extent[1], extent[2] + stream.length] };
   }
 
   /** Says how to publish a complete snapshot as the RDB file `to`. */
-  rdbMove(from: string, to: string, { relation }: { readonly relation: AofRelation } = this): Move {
+  rdbMove(from: string, to: string, { relation }: { readonly relation: Relation } = this): Move {
     return { from, to, renameNow: () => this.#installRdb(from, to, relation) };
   }
 
-  #installRdb(temporary: string, path: string, relation: AofRelation): Failure | undefined {
+  #installRdb(temporary: string, path: string, relation: Relation): Failure | undefined {
     const { platform, previousData } = this.#server;
     const old = surveyRdb(platform.disk, path);
     const isForeign = old !== undefined && !old.isEmpty && old.fingerprint !== this.#own.get(path);
+    const { rdb, relation: related, savedMs } = this.#current;
+    const before = { rdb, savedMs, relation: related };
+    const isRecorded = path === this.rdbPath;
+    // See (3).
+    const facts = this.#rdbFacts(surveyRdb(platform.disk, temporary));
+    if (isRecorded) this.#write({ ...facts, relation, before }, true);
     const failed = isForeign
       ? previousData.replaceFile(temporary, path)
       : platform.disk.renameNow(temporary, path);
-    if (failed !== undefined) return failed;
-    this.ownRdb(path);
-    if (path === this.rdbPath) this.#rdbWritten();
-    if (relation !== undefined && path === this.rdbPath) this.#record(relation);
-    return undefined;
+    if (failed === undefined) this.#ownRdb(path);
+    if (isRecorded && failed === undefined) this.#rdbWritten();
+    else if (isRecorded) this.#write({ ...before, before: undefined });
+    return failed;
+  }
+
+  /** Called when a save is durable. */
+  saved(): void {
+    this.#write({ before: undefined });
   }
 
   // The AOF.
+
+  manifestWritten(peers: PeerRecord | undefined): void {
+    this.#write({ manifest: manifestStamp(this.#server.aof.log.directory), peers });
+  }
 
   /** Called when a rewrite has replaced `old`, an AOF that was not being written. */
   aofReplaced(old: Manifest): void {
     if (this.keepsAof) this.#server.previousData.keepAof(old);
     this.keepsAof = false;
+    this.#isAofTaken = false;
     this.#descendsFromAof = true;
-    const rdb = this.rdb?.fingerprint ?? '';
-    const aof = this.#aof?.extent;
-    // Only an RDB file that someone has put there during this run may be newer.
-    const isOlder = rdb === '' || rdb === this.#start.rdb;
-    const matters = rdb === this.#own.get(this.rdbPath) || (this.#isSwitchedOn && isOlder);
-    if (aof !== undefined && matters) this.#record({ is: 'aof-newer', aof });
-    if (this.#server.aof.log.state === 'off') this.#retireAof();
+    const isContained = this.#current.rdb?.fingerprint === this.#own.get(this.rdbPath);
+    const extent = this.#aof?.extent ?? noExtent;
+    const relation = { newer: isContained ? 'aof' : 'neither', extent } as const;
+    this.#write({ relation, aofUse: this.#aofUse }, true);
   }
 
   /** Called when CONFIG SET has turned the AOF off. */
   aofDisabled(): void {
-    this.#forgetSwitch();
-    this.#retireAof();
-  }
-
-  /** Without an RDB file, the next start would take an AOF that misses writes for the data. */
-  #retireAof(): void {
-    const aof = this.#aof?.extent;
-    if (aof !== undefined && this.rdb === undefined) this.#record({ is: 'rdb-newer', aof });
-  }
-
-  /** Called when `appendonly` is known to say what the operator wants. */
-  #forgetSwitch(): void {
-    const record = this.#readRecord();
-    if (record?.isSwitchedOn === true) this.#writeRecord({ ...record, isSwitchedOn: false }, true);
+    const aof = this.#aof;
+    const newer = newerOf({ aof, record: this.#current });
+    const extent = aof?.extent ?? noExtent;
+    const relation = { newer: newer === 'short' ? 'neither' : newer, extent } as const;
+    this.#write({ relation, aofUse: 'off' }, true);
   }
 
   /** Called for SHUTDOWN NOSAVE, which asks for the last snapshot if there is one. */
   preferRdb(): void {
-    if (this.#isSwitchedOn && this.rdb?.isEmpty === false) this.#forgetSwitch();
+    if (this.#record.aofUse === 'switched' && this.rdb?.isEmpty === false) {
+      this.#write({ aofUse: 'on' }, true);
+    }
   }
 
-  /**
-   * Marks the RDB file if a restart would prefer the AOF or a replica to it. A mark advances the
-   * modification time. Without it, `cp -p` or `rsync -a` of this very file would change nothing.
-   */
-  markRdb(yieldsToReplica: boolean): void {
-    const yieldsToAof = this.#isSwitchedOn && chooseFile(this.#found, false).loads === 'aof';
-    const { rdb, rdbPath } = this;
-    if (rdb === undefined) return;
-    if (yieldsToAof) this.#markOlder([rdbPath], () => this.rdb);
-    else if (yieldsToReplica) this.#setModified(rdbPath, rdb.modifiedMs + markMs);
-  }
-
-  /** Called for every shutdown. Marks a disabled AOF, once, if the RDB file would overrule it. */
-  markAof(): void {
-    const { directory, manifest, state } = this.#server.aof.log;
-    if (state !== 'off' || this.#start.isAofTaken || this.#server.raft !== undefined) return;
-    const found = this.#found;
-    if (found.aof?.isUnused !== false || found.record?.markedMs !== undefined) return;
-    const paths = loadedFiles(manifest).map(({ name }) => directory.pathOf(name));
-    if (chooseFile(found, true).loads === 'rdb') this.#markOlder(paths, () => this.#aof);
-  }
-
-  #markOlder(paths: readonly string[], survey: () => FoundRdb | FoundAof | undefined): void {
-    const record = this.#readRecord();
-    if (record === undefined) return;
-    const toMs = (survey()?.modifiedMs ?? 0) + markMs;
-    const rdbChangedMs = Math.max(record.rdbChangedMs ?? 0, toMs, this.rdb?.changedMs ?? 0);
-    const amend = (markedMs: number | undefined): Failure | undefined => {
-      const text = formatStateRecord({ ...record, rdbChangedMs, markedMs });
-      return this.#server.platform.disk.replaceTextNow(this.#recordPath, text);
-    };
-    // Wherever this is interrupted, the record must still select the newer file.
-    if (amend(undefined) !== undefined) return;
-    for (const path of paths) this.#setModified(path, toMs);
-    amend(survey()?.modifiedMs);
-  }
-
-  #setModified(path: string, ms: number): void {
-    this.#server.platform.disk.setModifiedNow?.(path, ms);
-  }
-
-  get #isSwitchedOn(): boolean {
-    return this.#start.isAofDisabled && this.#server.aof.log.state === 'on';
-  }
-
-  get #aof(): FoundAof | undefined {
-    const { directory, manifest } = this.#server.aof.log;
-    return surveyAof(directory, manifest);
+  get #aofUse(): AofUse {
+    const { aof, config } = this.#server;
+    if (!config.bool('appendonly')) return 'off';
+    if (aof.whyRequired !== undefined) return 'sole';
+    return wantsAof(this.#start.setting) ? 'on' : 'switched';
   }
 
   // The record.
 
-  #record(relation: Relation): void {
-    const { changedMs = 0, fingerprint: rdb = '', placedMs = 0 } = this.rdb ?? {};
-    // The clock may have been set back since the files were written.
-    const aofMs = relation.is === 'rdb-newer' ? (this.#aof?.placedMs ?? 0) : 0;
-    const rdbChangedMs = Math.max(changedMs, placedMs, aofMs);
-    const isSwitchedOn = this.#isSwitchedOn;
-    const overrules = relation.is === 'rdb-newer' || isSwitchedOn;
-    this.#writeRecord({ rdb, relation, rdbChangedMs, isSwitchedOn }, overrules);
+  /** Records what concerns replication, and how the run has ended if it has. */
+  note(peers: PeerRecord | undefined, end: RunEnd = this.#record.end): void {
+    this.#write({ peers, end });
   }
 
-  #readRecord(): StateRecord | undefined {
-    return parseStateRecord(
-      readPart(this.#server.platform.disk, this.#recordPath, [0, recordBytesMax]),
-    );
-  }
-
-  /** A record is synced only if it changes which file is loaded. Losing another costs one copy. */
-  #writeRecord(record: StateRecord, isSynced: boolean): void {
-    const { platform, raft } = this.#server;
-    if (raft !== undefined) return;
-    const text = formatStateRecord(record);
-    if (isSynced) {
-      const failed = platform.disk.replaceTextNow(this.#recordPath, text);
-      if (failed === undefined) return;
-      // The old record would choose the wrong file. On a full disk, its space suffices for the new.
-      platform.disk.unlinkNow(this.#recordPath);
-      this.#server.log.write('warning', `Can't write ${this.#recordPath}: ${failed.message}`);
+  /** After CONFIG SET dir or dbfilename, the facts about the RDB file are those of another one. */
+  get #current(): RunRecord {
+    const { config, directory, platform } = this.#server;
+    const path = recordPathOf(directory.path, config.text('dbfilename'));
+    if (path !== (this.#recordPath ?? path)) {
+      const { rdb, relation, savedMs } = readRecord(platform.disk, path) ?? blankRecord;
+      this.#record = { ...this.#record, rdb, relation, savedMs, before: undefined };
     }
-    const file = platform.disk.openNow(this.#recordPath, 'write');
-    if (file instanceof Failure) return;
-    file.writeNow(latin1Bytes(text), 0, text.length);
-    file.closeNow();
+    this.#recordPath = path;
+    return this.#record;
   }
 
-  get #recordPath(): string {
-    return this.#pathOf(`.${this.#server.config.text('dbfilename')}.state`);
+  /** `isDecisive` is true if the change can decide which file the next start loads. */
+  #write(changes: Partial<RunRecord>, isDecisive = false): void {
+    const { config, log, platform, raft } = this.#server;
+    const record = { ...this.#current, ...changes };
+    this.#record = record;
+    const hasAof = record.manifest !== undefined || record.relation.extent[2] > 0;
+    const hasReaders = record.peers !== undefined || config.bool('restore-if-empty');
+    const isDefault = this.#start.setting === 'default';
+    if (raft !== undefined || this.#isAofTaken || this.#recordPath === undefined) return;
+    const text = textOf(record);
+    const isNeeded = hasAof || hasReaders || isDefault || this.#written !== '';
+    if (!isNeeded || text === this.#written) return;
+    this.#written = text;
+    // If `appendonly yes` decides, a lost record costs only a copy of the RDB file.
+    const isStated = this.#start.setting === 'yes' && record.relation.newer !== 'rdb';
+    const overrules = isDefault || (hasAof && !isStated);
+    const sync = isDecisive && overrules ? 'now' : hasReaders ? 'later' : 'never';
+    const failed = writeRecord(platform, this.#recordPath, { record, sync });
+    if (failed !== undefined && sync === 'now') {
+      log.write('warning', `Can't write ${this.#recordPath}: ${failed.message}`);
+    }
   }
+}
 
-  #pathOf(name: string): string {
-    return this.#server.directory.pathOf(name);
-  }
+function textOf(record: RunRecord): string {
+  return JSON.stringify(record);
 }

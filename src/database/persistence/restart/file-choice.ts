@@ -1,189 +1,169 @@
 /**
- * Decides whether a server starts from its RDB file or its AOF. `appendonly` decides, unless the
- * other file is certain to be the right one. The evidence is a record that the server writes when
- * it has both (`state-record.ts`). All functions here are pure.
+ * Decides whether a server starts from its RDB file or its AOF: the first row of `verdicts` that
+ * applies to the survey. All functions here are pure, and the manual shows the same table.
  *
- * (1) File times never decide against a file that has data, because copying a file changes them.
- * (2) A record applies only to the files that it identifies. If it is lost or stale, `appendonly`
- *     decides, and the other file counts as unique.
- * (3) If someone has put back the file that `appendonly` selects, it is loaded. A file was put back
- *     if it was created or written after the record, or lacks the time that a shutdown gave it.
- *     Its owner, mode and links do not matter.
+ * (1) A verdict rests on the record of the last run, on the contents of the files, and on what the
+ *     operator has stated, with directives or with `touch`.
+ * (2) If these leave a doubt between two data sets, the server does not start.
+ * (3) The times of two files are never compared. A file's time counts only if it differs from the
+ *     recorded one.
  */
-import { assert } from '../../../common/base/assert.ts';
-import type { AofExtent, Relation, StateRecord } from './state-record.ts';
+import type { AofExtent, AofUse, Relation, RunRecord, Stamp } from './record.ts';
 
-export interface FoundRdb {
-  readonly fingerprint: string;
+export interface FoundRdb extends Stamp {
   readonly isEmpty: boolean;
-  readonly modifiedMs: number;
-  /** When it was created or last written, whichever is later. */
-  readonly placedMs: number;
-  readonly changedMs: number;
 }
 
 export interface FoundAof {
   readonly extent: AofExtent;
   /** True if nothing was ever written to it. */
   readonly isUnused: boolean;
-  readonly modifiedMs: number;
-  readonly placedMs: number;
-  /** When its directory was created, if that is known. */
-  readonly directoryMs?: number | undefined;
 }
 
-export interface FoundFiles {
+export interface Survey {
   readonly rdb: FoundRdb | undefined;
   readonly aof: FoundAof | undefined;
-  readonly record: StateRecord | undefined;
+  /** Undefined for a single-file AOF. */
+  readonly manifest: Stamp | undefined;
+  readonly record: RunRecord | undefined;
+  /** False without a record, or if an earlier release has recorded nothing about the AOF. */
+  readonly knowsAof: boolean;
 }
 
+/** What the configuration states. `cache` is `save ""`, and `off` is that with `appendonly no`. */
+export type Setting = 'yes' | 'no' | 'off' | 'save' | 'cache' | 'default';
+
 export interface FileChoice {
-  readonly loads: 'rdb' | 'aof';
-  /** Why `appendonly` is overruled, if it is. */
-  readonly because?: string;
+  readonly loads: 'rdb' | 'aof' | 'neither';
+  /** Why the file is loaded. It completes a log line. */
+  readonly because: string;
   /** True if the file that is not loaded may be the only copy of some data. */
   readonly isOtherUnique: boolean;
 }
 
-/** What a configuration without the AOF turns off explicitly. `both` includes the snapshots. */
-export type TurnedOff = 'nothing' | 'aof' | 'both';
+/** What has happened to a file since the record was written. */
+export type Change = 'none' | 'touched' | 'replaced';
 
-export function chooseFile(
-  found: FoundFiles,
-  appendOnly: boolean,
-  off: TurnedOff = 'aof',
-): FileChoice {
-  const choice = appendOnly ? withAofEnabled(found) : withAofDisabled(found, off);
-  const overrules = (choice.loads === 'aof') !== appendOnly;
-  assert(overrules === (choice.because !== undefined), 'file choice: an exception is explained');
-  if (overrules && found.rdb !== undefined && found.aof?.isUnused === false) {
-    const record = validRecord(found);
-    assert(
-      record !== undefined,
-      'file choice: only a valid record decides between files with data',
-    );
-    assert(
-      appendOnly || !isPutBack(found.rdb, record) || (off === 'nothing' && isCopied(found, record)),
-      'file choice: a restored RDB file wins over a disabled AOF',
-    );
+interface Facts extends Survey {
+  readonly setting: Setting;
+  readonly wantsAof: boolean;
+  /** Whether the last run had its data in the AOF. */
+  readonly aofUse: AofUse | 'unknown';
+  /** How the AOF now relates to the recorded RDB file. `short`: it lacks recorded bytes. */
+  readonly newer: Relation['newer'] | 'short';
+  readonly isRdbReplaced: boolean;
+  /** True if someone has changed this file, but not the other. */
+  readonly isRdbChosen: boolean;
+  readonly isAofChosen: boolean;
+}
+
+type Row = readonly [loads: FileChoice['loads'], because: string, applies: (it: Facts) => boolean];
+
+const isDefault = ({ setting }: Facts): boolean => setting === 'default';
+const isAlone = ({ rdb }: Facts): boolean => rdb === undefined;
+const lacksAof = ({ aof, isRdbReplaced, knowsAof, newer }: Facts): boolean =>
+  aof === undefined || (aof.isUnused && (!knowsAof || isRdbReplaced || newer === 'rdb'));
+/** True if the RDB file has every write of the AOF, and perhaps more. */
+const rdbHasAll = ({ isRdbReplaced, newer }: Facts): boolean =>
+  !isRdbReplaced && (newer === 'same' || newer === 'rdb');
+/** True if someone has put the RDB file there, and the AOF is as the last run left it. */
+const isRdbPutBack = (it: Facts): boolean =>
+  it.isRdbChosen && (!it.isRdbReplaced || it.aofUse === 'off' || it.newer === 'same');
+/** True if the last run had its data in the AOF, and the configuration lets this run continue. */
+const continuesAof = ({ aofUse, setting }: Facts): boolean =>
+  aofUse === 'switched' ||
+  (aofUse === 'sole' && setting === 'cache') ||
+  ((aofUse === 'on' || aofUse === 'sole') && (setting === 'default' || setting === 'save'));
+
+// biome-ignore format: one row per line
+const verdicts: readonly Row[] = [
+  // At most one file has data.
+  ['aof', 'there is no data', (it) => it.wantsAof && lacksAof(it) && it.rdb?.isEmpty !== false],
+  ['rdb', 'there is no AOF with data', lacksAof],
+  ['rdb', 'the AOF has no data', (it) => !it.wantsAof && it.aof?.isUnused === true],
+  ['aof', 'appendonly is yes', (it) => isAlone(it) && it.setting === 'yes'],
+  ['rdb', 'the last run did not use the AOF', (it) => isAlone(it) && it.aofUse === 'off' && !it.isAofChosen],
+  ['aof', 'there is no RDB file', (it) => isAlone(it) && continuesAof(it)],
+  ['aof', 'there is no RDB file', (it) => isAlone(it) && it.setting !== 'cache' && it.setting !== 'off'],
+  ['rdb', 'the configuration turns persistence off', isAlone],
+
+  // One file has all the writes of the other.
+  ['aof', 'it has been restored', (it) => it.wantsAof && it.isAofChosen],
+  ['aof', 'both files have the same data', (it) => it.wantsAof && rdbHasAll(it) && it.newer === 'same'],
+  ['rdb', 'it was saved after the AOF had stopped', rdbHasAll],
+
+  // The operator has chosen.
+  ['aof', 'appendonly is yes', (it) => it.setting === 'yes'],
+  ['rdb', 'it has been restored', isRdbPutBack],
+  ['neither', 'the RDB file is not the one that the last run left', (it) => isDefault(it) && it.knowsAof && it.isRdbReplaced],
+  ['rdb', 'it has been replaced', (it) => it.isRdbReplaced],
+
+  // The last run decides.
+  ['rdb', 'the AOF lacks writes that it has', (it) => it.newer === 'short' && !it.isAofChosen],
+  ['aof', 'the last run wrote it after its last snapshot', continuesAof],
+  ['neither', 'there is no record of the last run', (it) => isDefault(it) && !it.knowsAof],
+  ['rdb', 'the last run did not use the AOF', () => true],
+];
+
+export function chooseFile(survey: Survey, setting: Setting): FileChoice {
+  const facts = factsOf(survey, setting);
+  const [[loads, because]] = verdicts.filter(([, , applies]) => applies(facts));
+  return { loads, because, isOtherUnique: isOtherUnique(facts, loads) };
+}
+
+export function wantsAof(setting: Setting): boolean {
+  return setting === 'yes' || setting === 'default';
+}
+
+function isOtherUnique(facts: Facts, loads: FileChoice['loads']): boolean {
+  const { aof, isRdbReplaced, newer, rdb } = facts;
+  if (loads === 'aof') {
+    // A snapshot that was put back without `touch` looks like the server's own.
+    const mayBeRestored = facts.aofUse === 'switched' && !facts.wantsAof;
+    const isContained = !isRdbReplaced && (newer === 'same' || newer === 'aof');
+    return rdb?.isEmpty === false && (mayBeRestored || !isContained);
   }
-  return choice;
+  // An AOF that is about to be replaced is kept even if it is only older.
+  return aof?.isUnused === false && (facts.wantsAof || isAlone(facts) || !rdbHasAll(facts));
 }
 
-/**
- * Infers `appendonly` for the first start in Raft mode. The directive has no other effect there, so
- * the configuration may omit it. Modification times decide only if the record does not.
- */
-export function inferAppendOnly(found: FoundFiles, isConfigured: boolean): boolean {
-  const { aof, rdb } = found;
-  if (aof === undefined) return false;
-  if (isConfigured || rdb === undefined) return true;
-  return relationOf(found, aof) !== 'unknown' || aof.modifiedMs > rdb.modifiedMs;
+function factsOf(survey: Survey, setting: Setting): Facts {
+  const { knowsAof, manifest, rdb, record } = survey;
+  const aofUse = record && (knowsAof || record.aofUse === 'sole') ? record.aofUse : 'unknown';
+  const rdbChange = knowsAof ? changeOf(rdb, record?.rdb) : 'none';
+  const hasGrown = aofUse === 'off' && growthOf(survey) !== 0;
+  const isAofChanged = knowsAof && (hasGrown || changeOf(manifest, record?.manifest) !== 'none');
+  return {
+    ...survey,
+    setting,
+    wantsAof: wantsAof(setting),
+    aofUse,
+    newer: newerOf(survey),
+    isRdbReplaced: rdbChange === 'replaced',
+    isRdbChosen: rdbChange !== 'none' && !isAofChanged,
+    isAofChosen: rdbChange === 'none' && isAofChanged,
+  };
 }
 
-/**
- * Returns a new record if the AOF is shorter than recorded. Other writes would bring it to that
- * size, and it would then seem to contain the RDB file.
- */
-export function recordOfShortAof({ aof, record }: FoundFiles): StateRecord | undefined {
-  if (aof === undefined || record === undefined) return undefined;
-  const { relation } = record;
-  const isShort = relation.is !== 'unrelated' && compare(aof.extent, relation.aof) < 0;
-  return isShort ? { ...record, relation: { is: 'unrelated' } } : undefined;
+/** Returns the recorded relation, after what the AOF has gained or lost since. */
+export function newerOf(survey: Pick<Survey, 'aof' | 'record'>): Facts['newer'] {
+  const newer = survey.record?.relation.newer ?? 'neither';
+  const growth = growthOf(survey);
+  if (newer === 'neither' || growth === 0) return newer;
+  if (growth < 0) return 'short';
+  return newer === 'rdb' ? 'neither' : 'aof';
 }
 
-function validRecord({ rdb, record }: FoundFiles): StateRecord | undefined {
-  return record?.rdb === (rdb?.fingerprint ?? '') ? record : undefined;
+function growthOf({ aof, record }: Pick<Survey, 'aof' | 'record'>): number {
+  if (aof === undefined || record === undefined) return 0;
+  const [now, then] = [aof.extent, record.relation.extent];
+  return now[0] - then[0] || now[1] - then[1] || now[2] - then[2];
 }
 
-/** See (3). A record without a time is followed, as by the release that wrote it. */
-function isPutBack(file: FoundRdb | FoundAof | undefined, { rdbChangedMs }: StateRecord): boolean {
-  return file !== undefined && rdbChangedMs !== undefined && file.placedMs > rdbChangedMs;
-}
-
-/** Applies (3) to the older of the two files. */
-function isRestored(older: FoundRdb | FoundAof | undefined, record: StateRecord): boolean {
-  const { markedMs = older?.modifiedMs } = record;
-  return isPutBack(older, record) || older?.modifiedMs !== markedMs;
-}
-
-/**
- * True if the RDB file is new only because the whole directory was copied. The AOF is then older
- * than its own directory, or has been written since the RDB file arrived.
- */
-function isCopied({ aof, rdb }: FoundFiles, record: StateRecord): boolean {
-  if (aof === undefined) return false;
-  if (aof.modifiedMs < (aof.directoryMs ?? 0)) return true;
-  return isPutBack(rdb, record) && aof.modifiedMs > (rdb?.placedMs ?? 0);
-}
-
-/** Returns how the files relate now: the recorded relation, and what the AOF has gained since. */
-function relationOf(found: FoundFiles, { extent }: FoundAof): Relation['is'] | 'unknown' {
-  const relation = validRecord(found)?.relation;
-  if (relation === undefined) return 'unknown';
-  if (relation.is === 'unrelated') {
-    // An empty file in the format before Redis 7 cannot have data of its own.
-    return extent.every((part) => part === 0) ? 'rdb-newer' : 'unrelated';
-  }
-  const growth = compare(extent, relation.aof);
-  if (growth < 0) return 'unknown';
-  if (growth === 0) return relation.is;
-  return relation.is === 'rdb-newer' ? 'unrelated' : 'aof-newer';
-}
-
-function withAofEnabled(found: FoundFiles): FileChoice {
-  const { aof, rdb } = found;
-  const record = validRecord(found);
-  if (rdb === undefined) return { loads: 'aof', isOtherUnique: false };
-  // An AOF that began empty beside this RDB file says that the file's keys were deleted.
-  const hasArrived = record === undefined && rdb.changedMs >= (aof?.modifiedMs ?? 0);
-  if (aof === undefined || (aof.isUnused && hasArrived)) {
-    if (rdb.isEmpty) return { loads: 'aof', isOtherUnique: false };
-    return { loads: 'rdb', because: 'there is no AOF with data', isOtherUnique: false };
-  }
-  const relation = relationOf(found, aof);
-  if (record !== undefined && relation === 'rdb-newer') {
-    // Release 0.3.0 also saved when it replayed a FLUSHALL from the AOF.
-    const mayBeReplayed = rdb.isEmpty && record.rdbChangedMs === undefined;
-    // If both files are new, the whole directory has been copied.
-    const isAofChosen = isRestored(aof, record) && !isPutBack(rdb, record);
-    if (!mayBeReplayed && !isAofChosen) {
-      const because = 'it was saved after the AOF had stopped';
-      return { loads: 'rdb', because, isOtherUnique: !aof.isUnused };
-    }
-  }
-  const isContained = relation === 'same' || relation === 'aof-newer';
-  return { loads: 'aof', isOtherUnique: !isContained && !rdb.isEmpty };
-}
-
-function withAofDisabled(found: FoundFiles, off: TurnedOff): FileChoice {
-  const { aof, rdb } = found;
-  const record = validRecord(found);
-  if (aof === undefined || aof.isUnused) return { loads: 'rdb', isOtherUnique: false };
-  const relation = relationOf(found, aof);
-  if (relation === 'same' || relation === 'rdb-newer')
-    return { loads: 'rdb', isOtherUnique: rdb === undefined };
-  if (record?.isSwitchedOn === true && !isRestored(rdb, record) && relation !== 'unknown') {
-    const because = 'CONFIG SET had enabled it, and it is newer than the RDB file';
-    return { loads: 'aof', because, isOtherUnique: true };
-  }
-  if (rdb === undefined && off !== 'both' && !isRetired(found, aof)) {
-    return { loads: 'aof', because: 'there is no RDB file', isOtherUnique: false };
-  }
-  const isRdbChosen = !record || (isRestored(rdb, record) && !isCopied(found, record));
-  if (off === 'nothing' && relation === 'aof-newer' && !isRdbChosen) {
-    return { loads: 'aof', because: 'it is newer than the RDB file', isOtherUnique: false };
-  }
-  // Changing `appendonly` to `no` is the usual way to go back to a snapshot.
-  return { loads: 'rdb', isOtherUnique: true };
-}
-
-/** True if the server has gone on without this AOF, even if its RDB file was deleted since. */
-function isRetired({ record }: FoundFiles, { extent }: FoundAof): boolean {
-  return record?.relation.is === 'rdb-newer' && compare(extent, record.relation.aof) === 0;
-}
-
-function compare(one: AofExtent, other: AofExtent): number {
-  return one[0] - other[0] || one[1] - other[1] || one[2] - other[2];
+export function changeOf(found: Stamp | undefined, recorded: Stamp | undefined): Change {
+  if (found?.fingerprint !== recorded?.fingerprint) return 'replaced';
+  const [foundMs, recordedMs] = [found?.modifiedMs ?? 0, recorded?.modifiedMs ?? 0];
+  // An archive keeps only whole seconds, and other tools round to a millisecond.
+  const precisionMs = foundMs % 1000 === 0 ? 1000 : 2;
+  return Math.abs(foundMs - recordedMs) < precisionMs ? 'none' : 'touched';
 }

@@ -1,11 +1,27 @@
-/** Identifies an RDB file or an AOF without loading it. */
+/** Reads what is in the data directory, without loading any data. It draws no conclusions. */
 import { latin1 } from '../../../common/base/bytes.ts';
 import { Checksum } from '../../../common/base/checksum.ts';
-import type { Disk, FileStat } from '../../../common/platform/disk.ts';
+import type { Disk } from '../../../common/platform/disk.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import { type AofDirectory, isMissing } from '../aof/directory.ts';
-import { isEmpty, lastIncrement, loadedFiles, type Manifest } from '../aof/manifest.ts';
-import type { FoundAof, FoundRdb } from './file-choice.ts';
+import {
+  isEmpty,
+  lastIncrement,
+  loadedFiles,
+  type Manifest,
+  manifestName,
+} from '../aof/manifest.ts';
+import { changeOf, type FoundAof, type FoundRdb, type Survey } from './file-choice.ts';
+import { readOldRecords } from './old-records.ts';
+import {
+  checksumOf,
+  parseRecord,
+  type RunRecord,
+  recordPathOf,
+  type Stamp,
+  stampOf,
+} from './record.ts';
+import { readText } from './record-file.ts';
 
 export const trailerBytes = 8;
 /** The trailer of a file that was saved with `rdbchecksum no`. */
@@ -17,13 +33,74 @@ const headBytes = 4096;
 /** The last aux field, directly followed by the end marker. */
 const emptyRdbPattern = /aof-(?:base|preamble)\xc0.\xff.{8}$/s;
 
+/** The part of a survey that needs no parsed manifest. */
+export interface RecordSurvey extends Omit<Survey, 'aof'> {
+  /** True if the next start could not derive `record` again, even if this one loads no file. */
+  readonly mustRewrite: boolean;
+  /** True if `record` is exactly what is on disk. */
+  readonly isCurrent: boolean;
+}
+
+/** Reads the last run's record, and applies it to the files that are there. */
+export function surveyRecord(aof: AofDirectory, directory: string, rdbName: string): RecordSurvey {
+  const { disk } = aof;
+  const files = { rdb: surveyRdb(disk, `${directory}/${rdbName}`), manifest: manifestStamp(aof) };
+  const path = recordPathOf(directory, rdbName);
+  const state = readText(disk, path);
+  const stored = parseRecord(state);
+  if (stored === undefined) {
+    const [own, history] = ['own', 'history'].map((it) => readText(disk, `.${rdbName}.${it}`));
+    const isEmbedded = !(disk.statNow('.starling/last-run.json') instanceof Failure);
+    const old = readOldRecords({ state, own, history, isEmbedded }, files);
+    const mustRewrite = old.knowsAof && files.manifest === undefined;
+    return { ...files, ...old, mustRewrite, isCurrent: false };
+  }
+  const { writtenMs, ...written } = stored;
+  const stat = disk.statNow(path);
+  const hasTimes = !(stat instanceof Failure) && stat.modifiedMs === writtenMs;
+  const record = applied(written, files, hasTimes);
+  const isCurrent = hasTimes && JSON.stringify(record) === JSON.stringify(written);
+  return { ...files, record, knowsAof: true, mustRewrite: !hasTimes, isCurrent };
+}
+
+/** `hasTimes` is false if the directory was copied without its times; see `record-file.ts`. */
+function applied(
+  written: RunRecord,
+  { manifest, rdb }: Pick<Survey, 'manifest' | 'rdb'>,
+  hasTimes: boolean,
+): RunRecord {
+  const { before, peers } = written;
+  const isUndone =
+    changeOf(rdb, written.rdb) === 'replaced' && changeOf(rdb, before?.rdb) !== 'replaced';
+  const record = before && isUndone ? { ...written, ...before, rdb: before.rdb } : written;
+  const [rdbChange, aofChange] = [changeOf(rdb, record.rdb), changeOf(manifest, record.manifest)];
+  return {
+    ...record,
+    before: undefined,
+    // New times do not choose between the files if all of them have one.
+    ...(!hasTimes && rdbChange === 'touched' && { rdb: stampOf(rdb) }),
+    ...(!hasTimes && aofChange === 'touched' && { manifest }),
+    // For the replicas, they mean the same as a `touch` of each file.
+    peers: peers && {
+      ...peers,
+      isRdbOwn: peers.isRdbOwn && rdbChange === 'none',
+      isAofOwn: peers.isAofOwn && aofChange === 'none',
+    },
+  };
+}
+
+export function manifestStamp(directory: AofDirectory): Stamp | undefined {
+  const path = directory.pathOf(manifestName(directory.logName));
+  const stat = directory.disk.statNow(path);
+  if (stat instanceof Failure) return undefined;
+  return { fingerprint: checksumOf(readText(directory.disk, path)), modifiedMs: stat.modifiedMs };
+}
+
 /** Returns undefined if there is no regular file. The fingerprint survives copying. */
 export function surveyRdb(disk: Disk, path: string): FoundRdb | undefined {
   const stat = disk.statNow(path);
   if (stat instanceof Failure) {
-    return isMissing(stat)
-      ? undefined
-      : { fingerprint: stat.code, isEmpty: false, modifiedMs: 0, placedMs: 0, changedMs: 0 };
+    return isMissing(stat) ? undefined : { fingerprint: stat.code, isEmpty: false, modifiedMs: 0 };
   }
   if (stat.kind !== 'file') return undefined;
   const { modifiedMs, sizeBytes } = stat;
@@ -38,8 +115,6 @@ export function surveyRdb(disk: Disk, path: string): FoundRdb | undefined {
     fingerprint: `${sizeBytes} ${sum}`,
     isEmpty: sizeBytes === 0 || (head.length === sizeBytes && emptyRdbPattern.test(head)),
     modifiedMs,
-    placedMs: placedMsOf(stat),
-    changedMs: stat.changedMs ?? modifiedMs,
   };
 }
 
@@ -50,32 +125,15 @@ export function surveyAof(directory: AofDirectory, manifest: Manifest): FoundAof
   const files = loadedFiles(manifest);
   const paths = files.length === 0 ? [logName] : files.map(({ name }) => directory.pathOf(name));
   let bytes = 0;
-  let modifiedMs = 0;
-  let placedMs = 0;
   // An AOF that is empty after a rewrite records that the data was deleted.
   let isUnused = files.length === 2 && files.every(({ sequence }) => sequence === 1);
   for (const path of paths) {
     const stat = disk.statNow(path);
-    if (!(stat instanceof Failure)) {
-      bytes += stat.sizeBytes;
-      modifiedMs = Math.max(modifiedMs, stat.modifiedMs);
-      placedMs = Math.max(placedMs, placedMsOf(stat));
-    }
+    if (!(stat instanceof Failure)) bytes += stat.sizeBytes;
     isUnused &&= !(stat instanceof Failure) && hasNoData(disk, path, stat.sizeBytes);
   }
-  const home = disk.statNow(directory.path);
   const increment = lastIncrement(manifest)?.sequence ?? 0;
-  return {
-    extent: [manifest.base?.sequence ?? 0, increment, bytes],
-    isUnused,
-    modifiedMs,
-    placedMs,
-    directoryMs: home instanceof Failure ? undefined : home.createdMs,
-  };
-}
-
-function placedMsOf({ createdMs = 0, modifiedMs }: FileStat): number {
-  return Math.max(createdMs, modifiedMs);
+  return { extent: [manifest.base?.sequence ?? 0, increment, bytes], isUnused };
 }
 
 function hasNoData(disk: Disk, path: string, sizeBytes: number): boolean {

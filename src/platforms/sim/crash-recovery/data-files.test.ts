@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../../common/base/bytes.ts';
 import { Failure, failure } from '../../../common/platform/failure.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
+import { blankRecord, parseRecord } from '../../../database/persistence/restart/record.ts';
 import { FaultyDisk } from '../platform/faulty-disk.ts';
 import { putFile, SimServer, startOnMachine } from '../testing.ts';
 
@@ -130,10 +131,18 @@ test('the empty RDB file that 0.3.0 saved during such a replay does not win over
 
 /** Rewrites the state file in the format of release 0.3.0. */
 function recordOf030(node: Node, expected: RegExp): (platform: Platform) => undefined {
-  const bytes = node.content('/.dump.rdb.state');
-  const record = latin1(bytes, 0, bytes.length).replace(/rdb-changed.*\n/, '');
+  const { aofUse, rdb, relation } =
+    parseRecord(latin1Text(node, '/.dump.rdb.state')) ?? blankRecord;
+  const record =
+    `rdb ${rdb?.fingerprint ?? ''}\naof ${relation.extent.join(' ')}\nnewer ${relation.newer}\n` +
+    `switched-on ${Number(aofUse === 'switched')}\n`;
   assert.match(record, expected);
   return (platform) => putFile(platform, '/.dump.rdb.state', latin1Bytes(record));
+}
+
+function latin1Text(node: Node, path: string): string {
+  const bytes = node.content(path);
+  return latin1(bytes, 0, bytes.length);
 }
 
 test('an AOF that CONFIG SET enabled in 0.3.0 is loaded, with or without an RDB file', () => {
@@ -158,7 +167,7 @@ test('SHUTDOWN NOSAVE prefers a snapshot, if there is one, to an AOF that CONFIG
 });
 
 test('an AOF that is put back wins over a newer RDB file, unless both were copied', () => {
-  const aof = '/appendonlydir/appendonly.aof.1.incr.aof';
+  const aof = '/appendonlydir/appendonly.aof.manifest';
   for (const paths of [[aof], ['/dump.rdb', aof]]) {
     const node = nodeWith(10, 'yes');
     node.setAof('no');
@@ -360,12 +369,14 @@ test('an AOF that the operator has given up is not loaded, even if it is the onl
 });
 
 test('a server that is configured without persistence loads no AOF', () => {
-  const node = nodeWith(10, 'yes');
   for (const args of [['--appendonly', 'no'], []]) {
+    const node = nodeWith(10, 'yes');
     node.machine.stop();
     node.start(['--save', '', ...args]);
     assert(node.isReady());
-    assert.equal(node.ask('DBSIZE'), args.length > 0 ? 0 : 10);
+    assert.equal(node.ask('DBSIZE'), 0);
+    assert.equal(node.server?.aof.log.state, 'off');
+    assert.equal(node.restart('yes'), 10);
   }
 });
 
@@ -414,16 +425,14 @@ test('a snapshot that is put back wins over an AOF that only CONFIG SET enabled'
   }
 });
 
-test('keys that were deleted before the AOF was enabled stay deleted, even without a record', () => {
+test('keys that were deleted before the AOF was enabled stay deleted', () => {
   const node = nodeWith(10, 'no');
   node.ask('SAVE');
   node.ask('FLUSHDB');
   node.advance(10);
   node.setAof('yes');
   assert.equal(node.restart('yes'), 0);
-  assert.equal(node.machine.disk.unlink('/.dump.rdb.state'), undefined);
   assert.equal(node.restart('yes'), 0);
-  assert.match(node.log, /WARNING: Not loading \/dump\.rdb/);
 });
 
 test('a newer AOF that is not loaded survives saves and rewrites', () => {
@@ -722,7 +731,10 @@ test('a Raft group starts from the newer AOF, although the RDB file was copied l
   node.fill(1000);
   node.machine.stop();
   node.advance(2000);
-  node.start(['--raft-members', `${node.machine.address}:6379`], copyIn(node.content('/dump.rdb')));
+  node.start(['--raft-members', `${node.machine.address}:6379`], (platform) => {
+    for (const path of ['/.dump.rdb.state', '/dump.rdb'])
+      putFile(platform, path, node.content(path));
+  });
   node.advance(5000);
   assert.equal(node.ask('DBSIZE'), 1000);
 });

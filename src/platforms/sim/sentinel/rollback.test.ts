@@ -215,7 +215,7 @@ function shutDown(group: Group, member: DataMember, how: 'SAVE' | 'NOSAVE'): voi
 
 const dumpPath = ({ latest }: DataMember): string => latest?.dataFiles.rdbPath ?? '';
 
-const recordPath = (member: DataMember) => dumpPath(member).replace('dump.rdb', '.dump.rdb.own');
+const recordPath = (member: DataMember) => dumpPath(member).replace('dump.rdb', '.dump.rdb.state');
 
 /** Writes a file on the machine of a stopped server. */
 function put({ machine }: DataMember, path: string, bytes: Uint8Array | undefined): void {
@@ -265,30 +265,32 @@ for (const how of ['SAVE', 'NOSAVE'] as const) {
   });
 }
 
+/** Gives the files of a stopped server a new modification time. */
+function touch({ machine }: DataMember, ...paths: string[]): void {
+  machine.world.advance(10);
+  for (const path of paths) machine.disk.setModified(path, machine.world.wallMs);
+}
+
 for (const isRestored of [true, false]) {
-  test(`after a shutdown without a save, a copy may keep its time (restored: ${isRestored})`, () => {
+  test(`after a shutdown without a save, only touch marks a restore (${isRestored})`, () => {
     const group = groupOf(9, 'older', 'save ""');
     const old = group.primary;
-    const path = dumpPath(old);
-    const modifiedMs = old.server?.dataFiles.rdb?.modifiedMs ?? 0;
     send(group, old, 'SHUTDOWN');
     group.until(() => !old.machine.isRunning);
-    if (isRestored) old.machine.disk.setModified(path, modifiedMs);
+    if (isRestored) touch(old, dumpPath(old));
     old.boot();
     group.advance(15_000);
     assert.deepEqual(keysOf(group), isRestored ? [1, 1, 1] : [2, 2, 2]);
   });
 }
 
-/** Restores the primary's last snapshot after a crash. Returns the time of the copy. */
-function restoreSnapshot(group: Group, member: DataMember): number {
+/** Restores the primary's last snapshot after a crash. */
+function restoreSnapshot(group: Group, member: DataMember): void {
   const path = dumpPath(member);
   member.machine.stop();
   put(member, path, member.machine.disk.contentOf(path)?.slice());
   restart(group, member);
-  const modifiedMs = member.server?.dataFiles.rdb?.modifiedMs ?? 0;
   group.advance(8000);
-  return modifiedMs;
 }
 
 for (const [then, keys] of [
@@ -299,14 +301,14 @@ for (const [then, keys] of [
   test(`${keys} keys remain after a restore, a write and ${then}`, () => {
     const group = groupOf(9, 'older');
     const old = group.primary;
-    const modifiedMs = restoreSnapshot(group, old);
+    restoreSnapshot(group, old);
     if (then === 'a second crash') restart(group, old);
     group.advance(8000);
     assert.ok(old.isPrimary);
     assert.deepEqual(keysOf(group), [1, 1, 1]);
     send(group, old, 'SET', 'new', '1');
     old.machine.stop();
-    if (then === 'the same restore') old.machine.disk.setModified(dumpPath(old), modifiedMs);
+    if (then === 'the same restore') touch(old, dumpPath(old));
     old.boot();
     group.advance(15_000);
     assert.deepEqual(keysOf(group), [keys, keys, keys]);
@@ -323,28 +325,6 @@ test('a replica that has missed a restore does not undo it after a crash', () =>
   group.advance(15_000);
   assert.deepEqual(keysOf(group), [1, 1, 1]);
 });
-
-for (const isReplaced of [true, false]) {
-  test(`a shorter AOF with the same manifest is a restore if it is a new file (${isReplaced})`, () => {
-    const group = groupOf(9, 'empty', 'appendonly yes', 'appendfsync always');
-    const old = group.primary;
-    const { disk } = old.machine;
-    send(group, old, 'BGREWRITEAOF');
-    group.advance(3000);
-    const path = dumpPath(old).replace('dump.rdb', 'appendonlydir/appendonly.aof.2.incr.aof');
-    const copy = disk.contentOf(path)?.slice();
-    assert.ok(copy !== undefined);
-    send(group, old, 'SET', 'last', '1');
-    old.machine.stop();
-    if (isReplaced) disk.unlink(path);
-    const file = old.machine.boot().disk.openNow(path, 'write');
-    assert.ok(!(file instanceof Failure));
-    file.writeNow(copy, 0, copy.length);
-    restart(group, old);
-    group.advance(15_000);
-    assert.deepEqual(keysOf(group), isReplaced ? [2, 2, 2] : [3, 3, 3]);
-  });
-}
 
 for (const change of ['BGREWRITEAOF', 'CONFIG SET appendonly yes']) {
   test(`a primary's own AOF is no restore after ${change} without replicas`, () => {
@@ -381,149 +361,49 @@ test('Sentinels keep a promoted replica whose writes wait for its AOF', () => {
   );
 });
 
-/** Gives files a change time, as `chown` or a copy does. The simulated disk keeps none. */
-function markChanged({ machine }: DataMember, paths: readonly string[]): void {
-  const { disk, world } = machine;
-  world.advance(10_000);
-  const [changedMs, stat] = [world.wallMs, disk.stat.bind(disk)];
-  disk.stat = (path) => {
-    const found = stat(path);
-    return found instanceof Failure || !paths.includes(path) ? found : { ...found, changedMs };
-  };
-}
-
-/** Without a trace, the files look as if nobody had touched them since the backup. */
-type Restore = (how?: { leavesTrace: boolean }) => void;
-
-/** Copies files, and returns a function that writes them back in place, with their times. */
-function backUp(member: DataMember, paths: readonly string[]): Restore {
-  const { machine } = member;
-  const copies = paths.map((path) => {
-    const stat = machine.disk.stat(path);
+/** Copies files, and returns a function that puts them back as new files, with their times. */
+function backUp(member: DataMember, ...names: string[]): (precisionMs?: number) => string[] {
+  const { disk } = member.machine;
+  const copies = ['dump.rdb', '.dump.rdb.state', ...names].map((name) => {
+    const path = dumpPath(member).replace('dump.rdb', name);
+    const stat = disk.stat(path);
     assert.ok(!(stat instanceof Failure), path);
-    return { bytes: machine.disk.contentOf(path)?.slice() ?? new Uint8Array(), path, stat };
+    return { bytes: disk.contentOf(path)?.slice(), path, stat };
   });
-  return ({ leavesTrace } = { leavesTrace: true }) => {
-    const { disk } = machine.boot();
-    for (const { bytes, path, stat } of copies) {
-      const file = disk.openNow(path, 'write');
-      assert.ok(!(file instanceof Failure));
-      file.writeNow(bytes, 0, bytes.length);
-      disk.setModifiedNow?.(path, stat.modifiedMs);
-    }
-    machine.stop();
-    if (leavesTrace) markChanged(member, paths);
-  };
+  return (precisionMs = 1) =>
+    copies.map(({ bytes, path, stat }) => {
+      put(member, path, bytes);
+      disk.setModified(path, stat.modifiedMs - (stat.modifiedMs % precisionMs));
+      return path;
+    });
 }
 
-function backUpDirectory(member: DataMember, ...more: string[]): Restore {
-  const names = ['dump.rdb', '.dump.rdb.own', ...more];
-  return backUp(
-    member,
-    names.map((name) => dumpPath(member).replace('dump.rdb', name)),
-  );
+const aofNames = ['1.incr.aof', 'manifest'].map((end) => `appendonlydir/appendonly.aof.${end}`);
+
+for (const hasAof of [false, true]) {
+  for (const [how, keys] of [
+    ['cp -a', 3],
+    ['tar', 3],
+    ['cp -a and touch', hasAof ? 2 : 1],
+    ['cp -r and touch', hasAof ? 2 : 1],
+  ] as const) {
+    test(`an older directory from ${how} leaves ${keys} keys (AOF: ${hasAof})`, () => {
+      const group = groupOf(9, 'older', `appendonly ${hasAof ? 'yes' : 'no'}`);
+      const old = group.primary;
+      group.advance(2000);
+      const restore = backUp(old, ...(hasAof ? aofNames : []));
+      send(group, old, 'SET', 'last', '1');
+      send(group, old, 'SAVE');
+      old.machine.stop();
+      const paths = restore(how === 'tar' ? 1000 : 1);
+      if (how.startsWith('cp -r')) touch(old, ...paths);
+      if (how.endsWith('touch')) touch(old, ...paths.filter((it) => it !== recordPath(old)));
+      old.boot();
+      group.advance(15_000);
+      assert.deepEqual(keysOf(group), [keys, keys, keys]);
+    });
+  }
 }
-
-for (const replicasRestart of [false, true]) {
-  test(`a directory that is restored in place stays (replicas restart: ${replicasRestart})`, () => {
-    const group = groupOf(9, 'older', 'save 3600 1');
-    const [old, ...replicas] = group.servers;
-    const restore = backUpDirectory(old);
-    send(group, old, 'SAVE');
-    old.machine.stop();
-    if (replicasRestart) for (const replica of replicas) shutDown(group, replica, 'SAVE');
-    restore();
-    old.boot();
-    if (replicasRestart) for (const replica of replicas) replica.boot();
-    group.advance(15_000);
-    assert.ok(old.isPrimary);
-    assert.deepEqual(keysOf(group), [1, 1, 1]);
-  });
-}
-
-test('a directory that is restored in place stays if its AOF lacks synced writes', () => {
-  const group = groupOf(9, 'older', 'appendonly yes');
-  const old = group.primary;
-  group.advance(2000);
-  const restore = backUpDirectory(old, 'appendonlydir/appendonly.aof.1.incr.aof');
-  send(group, old, 'SET', 'last', '1');
-  group.advance(2000);
-  old.machine.stop();
-  restore();
-  old.boot();
-  group.advance(15_000);
-  assert.deepEqual(keysOf(group), [2, 2, 2]);
-});
-
-for (const isOtherVolume of [false, true]) {
-  test(`a stale directory is no restore (another volume, after chown: ${isOtherVolume})`, () => {
-    const group = groupOf(9, 'older');
-    const old = group.primary;
-    const { disk } = old.machine;
-    const goBack = backUpDirectory(old);
-    send(group, old, 'SAVE');
-    old.machine.stop();
-    goBack({ leavesTrace: isOtherVolume });
-    const stat = disk.stat.bind(disk);
-    disk.stat = (path) => {
-      const found = stat(path);
-      const isOther = isOtherVolume && !(found instanceof Failure) && found.kind === 'directory';
-      return isOther ? { ...found, createdMs: 1 } : found;
-    };
-    restart(group, old);
-    group.advance(15_000);
-    assert.deepEqual(keysOf(group), [2, 2, 2]);
-  });
-}
-
-test('an AOF that is truncated and then given to another owner is no restore', () => {
-  const group = groupOf(9, 'older', 'appendonly yes');
-  const old = group.primary;
-  const { disk, world } = old.machine;
-  group.advance(2000);
-  const path = dumpPath(old).replace('dump.rdb', 'appendonlydir/appendonly.aof.1.incr.aof');
-  const shorten = backUp(old, [path]);
-  send(group, old, 'SET', 'last', '1');
-  group.advance(2000);
-  old.machine.stop();
-  shorten({ leavesTrace: false });
-  disk.setModified(path, world.wallMs);
-  markChanged(old, [path, dumpPath(old), recordPath(old)]);
-  restart(group, old);
-  group.advance(15_000);
-  assert.deepEqual(keysOf(group), [3, 3, 3]);
-});
-
-test('a clock that goes back while a replica is away does not make a crash a restore', () => {
-  const group = groupOf(9, 'older');
-  const [old, current, away] = group.servers;
-  const { disk } = old.machine;
-  // File times follow the world's clock, so a record from the future stands for the step back.
-  const aheadMs = old.machine.world.wallMs + 3_600_000;
-  const stat = disk.stat.bind(disk);
-  disk.stat = (path) => {
-    if (path === recordPath(old)) disk.setModified(path, aheadMs);
-    return stat(path);
-  };
-  send(group, old, 'SAVE');
-  group.advance(1000);
-  shutDown(group, away, 'SAVE');
-  disk.stat = (path) => {
-    const found = stat(path);
-    const isRecord = path === recordPath(old) && !(found instanceof Failure);
-    return isRecord ? { ...found, changedMs: aheadMs + 1000 } : found;
-  };
-  send(group, old, 'SET', 'saved', '2');
-  send(group, old, 'SAVE');
-  send(group, old, 'SET', 'last', '1');
-  current.machine.pause();
-  restart(group, old);
-  away.boot();
-  group.advance(1500);
-  current.machine.resume();
-  group.advance(20_000);
-  assert.deepEqual(keysOf(group), [3, 3, 3]);
-});
 
 test('a crash that destroys the AOF is no restore of the snapshot', () => {
   const group = groupOf(9, 'older', 'appendonly yes');
@@ -537,26 +417,6 @@ test('a crash that destroys the AOF is no restore of the snapshot', () => {
   assert.deepEqual(keysOf(group), [2, 2, 2]);
 });
 
-test('a replica that has missed such a restore does not make a later crash look like one', () => {
-  const group = groupOf(9, 'older');
-  const [old, follower, late] = group.servers;
-  const restore = backUpDirectory(old);
-  send(group, old, 'SAVE');
-  old.machine.stop();
-  late.machine.pause();
-  restore();
-  old.boot();
-  group.advance(8000);
-  send(group, old, 'MSET', 'a', '1', 'b', '1');
-  follower.machine.pause();
-  restart(group, old);
-  late.machine.resume();
-  group.advance(1500);
-  follower.machine.resume();
-  awaitSuccessor(group, old, 20_000);
-  assert.deepEqual(keysOf(group), [3, 3, 3]);
-});
-
 test('a save under another name does not make a crash look like a restore', () => {
   const group = groupOf(9, 'older', 'enable-protected-configs yes');
   const old = group.primary;
@@ -566,20 +426,6 @@ test('a save under another name does not make a crash look like a restore', () =
   restart(group, old);
   awaitSuccessor(group, old, 10_000);
   assert.deepEqual(keysOf(group), [2, 2, 2]);
-});
-
-test('a shutdown leaves the time of a complete snapshot, and that of a replica, alone', () => {
-  const group = groupOf(9, 'empty', 'save ""');
-  const [primary, replica] = group.servers;
-  send(group, replica, 'SAVE');
-  send(group, primary, 'SET', 'last', '1');
-  send(group, primary, 'SAVE');
-  for (const member of [replica, primary]) {
-    const before = member.machine.disk.stat(dumpPath(member));
-    send(group, member, 'SHUTDOWN');
-    group.until(() => !member.machine.isRunning);
-    assert.deepEqual(member.machine.disk.stat(dumpPath(member)), before);
-  }
 });
 
 test('SHUTDOWN NOSAVE goes back to the last snapshot, but a later crash does not', () => {
@@ -601,11 +447,10 @@ test('the first writes wait if a shutdown has left the latest data only in an un
   send(group, old, 'CONFIG', 'SET', 'appendonly', 'yes');
   group.advance(2000);
   assert.equal(old.server?.aof.log.state, 'on');
-  const state = dumpPath(old).replace('dump.rdb', '.dump.rdb.state');
   send(group, old, 'SHUTDOWN');
   group.until(() => !old.machine.isRunning);
-  // Without this record, `appendonly no` selects the older snapshot.
-  put(old, state, new Uint8Array(0));
+  const manifest = dumpPath(old).replace('dump.rdb', aofNames[1]);
+  assert.equal(old.machine.disk.unlink(manifest), undefined);
   for (const { machine } of replicas) machine.pause();
   restart(group, old);
   send(group, old, 'DEL', 'saved');

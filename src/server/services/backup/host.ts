@@ -37,8 +37,6 @@ export interface BackupHost extends ServiceHost {
     readonly path: string;
     readonly rdbPath: string;
   };
-  /** `isRdbOwn` is true if the server has loaded or written the RDB file that is there now. */
-  readonly dataFiles: { readonly isRdbOwn: boolean };
 
   readonly feed: ChangeFeed;
   /** Must be called after a consumer of changes (a `FeedStream`) is added to `feed` or removed. */
@@ -142,12 +140,11 @@ export interface RestoreHost extends ServiceHost {
     readonly provenance: {
       startedEmpty(): void;
       loading(): void;
-      hadRdb(): boolean;
       readonly recordedId: string | undefined;
       restoring(beginning: Beginning): void;
     };
   };
-  readonly directory: { readonly rdbPath: string };
+  readonly dataFiles: { readonly outdatedRdbMs: number };
   readonly scripting: { readonly functions: { clear(): void } };
   /** Undefined outside Raft mode. `restoring` returns an error message on failure. */
   readonly raft?:

@@ -118,16 +118,14 @@ function findOwnHistory(server: RestoreHost, done: Found): void {
 
 /** Returns when the RDB file was written if it competes with the backup, or else 0; see (5). */
 function ownRdbMs(server: RestoreHost): number {
-  const { aof, backups, config, directory, platform, raft } = server;
+  const { aof, backups, config, dataFiles, raft } = server;
   const isAutomatic = config.bool('restore-if-empty') && config.text('restore-to') === '';
-  if (!isAutomatic || raft !== undefined || config.bool('appendonly') || !isOwnDestination(server))
-    return 0;
+  if (!isAutomatic || raft !== undefined || !isOwnDestination(server)) return 0;
   const manifest = aof.log.directory.read();
   if (manifest instanceof Failure || loadedFiles(manifest).length > 0) return 0;
   const hasPeers = config.replicaOf() !== undefined || modeOf(config).hasClusterBus;
   if (hasPeers && !reliesOnBackup(server)) return 0;
-  const stat = platform.disk.statNow(directory.rdbPath);
-  return stat instanceof Failure || !backups.provenance.hadRdb() ? 0 : Math.max(1, stat.modifiedMs);
+  return backups.provenance.recordedId === undefined ? 0 : dataFiles.outdatedRdbMs;
 }
 
 /** See (4). */

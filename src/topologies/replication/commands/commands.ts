@@ -11,7 +11,6 @@ import { type GroupSource, groupReplicaOfRefusal } from '../group-source.ts';
 import { idLength } from '../history.ts';
 import type { FailoverPlan, FailoverTarget } from '../primary/failover.ts';
 import { type Preferences, readPreferences } from '../primary/preferences.ts';
-import { filesCapability, versionLineBytesMax } from '../restart/files-version.ts';
 import { type RollbackState, semiSyncMark } from '../restart/rollback.ts';
 import { replicationRows } from './rows.ts';
 
@@ -87,8 +86,6 @@ export interface ReplicationMachine {
   info(): string;
   /** Handles REPLCONF ROLLBACK, from a replica that has more data than this server. */
   rollbackReported(session: Session, state: RollbackState): void;
-  /** Handles the version of this server's files that a replica remembers. It may be empty. */
-  filesRecalled(session: Session, version: string): void;
   /** Handles REPLCONF GETACK from our primary. */
   acknowledge(isSemiSync: boolean): void;
   /**
@@ -287,8 +284,6 @@ function replconf(ctx: Context, machine: ReplicationMachine): void {
     else if (args.is(i, 'expect-cluster-node-id')) expectNodeId(args, i + 1, machine);
     else if (args.is(i, 'rollback'))
       machine.rollbackReported(session, rollbackStateAt(args, i + 1));
-    else if (args.is(i, 'capa') && isFilesCapability(args, i + 1))
-      machine.filesRecalled(session, args.text(i + 1).slice(filesCapability.length));
     else readPreferences(args, i, machine.preferences(session));
   }
   reply.ok();
@@ -302,10 +297,6 @@ function setNodeId({ args, session }: Context, at: number, machine: ReplicationM
   if (!machine.isCluster) fail('ERR This instance has cluster support disabled');
   if (args.length(at) !== idLength) fail(`ERR Unknown node ${args.text(at).slice(0, idLength)}`);
   machine.preferences(session).nodeId = args.text(at);
-}
-
-function isFilesCapability(args: Args, at: number): boolean {
-  return args.length(at) <= versionLineBytesMax && args.text(at).startsWith(filesCapability);
 }
 
 function rollbackStateAt(args: Args, at: number): RollbackState {

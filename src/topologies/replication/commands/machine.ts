@@ -185,11 +185,6 @@ export class ServerReplication implements ReplicationMachine {
     this.#replication.startupData.rollbackReported(session, state);
   }
 
-  filesRecalled(session: Session, version: string): void {
-    this.preferences(session).takesFilesVersion = true;
-    this.#replication.startupData.filesRecalled(version);
-  }
-
   acknowledge(isSemiSync: boolean): void {
     const { link } = this.#replication;
     if (link === undefined) return;

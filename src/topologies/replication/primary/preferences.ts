@@ -31,8 +31,6 @@ export class Preferences {
   takesNewId = false;
   /** `capa sync-buffer=N`: how much of the stream the replica takes during the transfer. */
   syncBufferBytes = 0;
-  /** `capa files=VERSION`: accepts the lines of `restart/files-version.ts` in the stream. */
-  takesFilesVersion = false;
   /** `rdb-only`: wants the RDB payload but no stream. */
   wantsDataOnly = false;
   /** `rdb-filter-only`: wants a payload without keys. */

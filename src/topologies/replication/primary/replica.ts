@@ -15,14 +15,12 @@
  *     Once its stream has reached a quarter of the output buffer limit, it is *sent ahead*.
  */
 import { assert } from '../../../common/base/assert.ts';
-import { latin1Bytes } from '../../../common/base/bytes.ts';
 import type { Connection } from '../../../common/platform/network.ts';
 import type { Stats } from '../../../database/engine/stats/stats.ts';
 import { type Backlog, copyFrom } from '../backlog.ts';
 import type { History } from '../history.ts';
 import type { HostConnection } from '../host.ts';
 import type { SyncFailure } from '../journal.ts';
-import { versionPrefix } from '../restart/files-version.ts';
 import { type FrameKind, frameHeader, frameKinds } from '../sync-frames.ts';
 import type { Preferences } from './preferences.ts';
 import type { Spill } from './spill.ts';
@@ -106,9 +104,6 @@ export class Replica {
   #fromSpill: Uint8Array | 'reading' | undefined;
   /** The start offset of the range of stream data that the connection is still sending. */
   #takenOffset = Number.POSITIVE_INFINITY;
-  /** The latest version of this server's files, and the one that the replica has been sent. */
-  #filesVersion = '';
-  #sentFilesVersion = '';
   readonly #remoteHost: string;
   readonly #history: History;
   readonly #spill: Spill;
@@ -229,22 +224,7 @@ export class Replica {
   send(link: Connection): boolean {
     if (this.state === 'transfer' && !this.#sendPayload(link)) return false;
     const streams = this.state === 'online' || (this.state === 'sent' && this.sendsAhead);
-    return !streams || (this.#sendStream(link) && this.#sendFilesVersion(link));
-  }
-
-  reportFiles(version: string): void {
-    if (!this.preferences.takesFilesVersion || version === this.#filesVersion) return;
-    this.#filesVersion = version;
-    this.connection.wake();
-  }
-
-  /** Only the end of the backlog is known to lie between two units. */
-  #sendFilesVersion(link: Connection): boolean {
-    if (this.#filesVersion === this.#sentFilesVersion) return true;
-    if (this.state !== 'online' || this.offset !== this.#history.offset) return true;
-    this.#sentFilesVersion = this.#filesVersion;
-    const line = latin1Bytes(`${versionPrefix}${this.#filesVersion}\n`);
-    return this.#write(link, line, 0, line.length);
+    return !streams || this.#sendStream(link);
   }
 
   #sendPayload(link: Connection): boolean {

@@ -26,8 +26,6 @@ const secondMs = 1000;
 const loggedErrorMax = 4096;
 
 export class Replicas {
-  /** True if the replicas must learn of a save at the end of this turn, before any client does. */
-  hasReport = false;
   /** When the current period without any connected replica began. */
   noneSinceMs: number;
   readonly requests: SyncRequests;
@@ -222,7 +220,6 @@ export class Replicas {
    * sending would cut its wake-ups to a quarter, but would not raise throughput.
    */
   sendStream(end: TurnEnd): void {
-    this.hasReport = false;
     this.spill.update();
     for (const replica of this.#all.values()) {
       if (replica.state === 'online' || replica.awaitsCommit || replica.sendsAhead)

@@ -26,7 +26,6 @@
 import { idLength } from '../history.ts';
 import { type Lineage, LineageReader, type PrimaryReport } from '../lineage.ts';
 import { backupCapability, rdbCapabilities } from '../primary/preferences.ts';
-import { filesCapability } from '../restart/files-version.ts';
 import type { RollbackState } from '../restart/rollback.ts';
 import { syncBufferCapability } from '../sync-frames.ts';
 
@@ -52,8 +51,6 @@ export interface HandshakePlan {
   readonly loadsFromSocket?: boolean;
   /** How much of the stream we take during the transfer of a payload. */
   readonly syncBufferBytes?: number;
-  /** The version of its files that the primary has last reported, or empty. */
-  readonly filesVersion?: string;
   /** In cluster mode: our node ID and that of our primary. */
   readonly nodeIds?: { readonly own: string; readonly primary: string } | undefined;
   /** Pipeline the whole handshake. */
@@ -183,7 +180,7 @@ export class Handshake {
 
   /** Returns the requests between PING and PSYNC. */
   #introduction(): string[][] {
-    const { address, filesVersion, nodeIds, password, port, syncBufferBytes, user } = this.#plan;
+    const { address, nodeIds, password, port, syncBufferBytes, user } = this.#plan;
     const sends: string[][] = [];
     if (password !== '') sends.push(user === '' ? ['AUTH', password] : ['AUTH', user, password]);
     sends.push(['REPLCONF', 'listening-port', String(port)]);
@@ -193,7 +190,6 @@ export class Handshake {
     const capabilities = ['eof', 'psync2', ...rdbCapabilities()];
     if (this.#plan.makesBackups) capabilities.push(backupCapability);
     if (syncBufferBytes) capabilities.push(syncBufferCapability + syncBufferBytes);
-    if (filesVersion !== undefined) capabilities.push(filesCapability + filesVersion);
     sends.push(['REPLCONF', ...capabilities.flatMap((name) => ['capa', name])]);
     sends.push(['REPLCONF', 'version', valkeyVersionRead]);
     if (nodeIds !== undefined) {

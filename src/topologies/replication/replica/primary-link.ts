@@ -106,9 +106,6 @@ export class PrimaryLink extends UpstreamLink {
         server.replication.applied(bytes, start, end);
         if (hasWrite) server.replication.history.wrote();
       },
-      filesReported: (version) => {
-        server.replication.ownFiles.primaryVersion = version;
-      },
       reportError: (line) => server.log.write('warning', line),
     });
   }
@@ -171,7 +168,7 @@ export class PrimaryLink extends UpstreamLink {
 
   protected newHandshake(connection: Connection): Handshake {
     this.#carrier.connection = connection;
-    const { handover, history, ledger, ownFiles } = this.#server.replication;
+    const { handover, history, ledger } = this.#server.replication;
     const handsOver = handover.failover.isHandingOver;
     const identity = identityOf(this.#server);
     // A user may lack the permission for INFO, and must then ask again before PSYNC.
@@ -184,7 +181,6 @@ export class PrimaryLink extends UpstreamLink {
       declines: (report) => this.#declines(report),
       loadsFromSocket: loadsFromSocket(this.#server),
       syncBufferBytes: this.syncBuffer.renewLimit(),
-      filesVersion: ownFiles.primaryVersion,
       makesBackups: this.#server.backups.isOn,
       isPipelined: this.downSinceMs > 0 && this.hasUsablePosition && mayPipeline,
     });
@@ -409,7 +405,6 @@ export class PrimaryLink extends UpstreamLink {
     this.machine.online(this.nowMs);
     this.rollback.inSync();
     replication.startupData.superseded();
-    replication.ownFiles.primaryVersion = '';
     this.#waits.lesserData = undefined;
     this.hasOwnData = true;
     // The sync succeeded, so this server has no writes that the primary lacks.

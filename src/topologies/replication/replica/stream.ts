@@ -8,8 +8,7 @@
  * (1) The offset counts only the bytes of applied units.
  * (2) `StreamOwner.applied` receives exactly those bytes, once and in order. They form the stream
  *     for this server's own replicas.
- * (3) Newlines and the lines of `restart/files-version.ts` between units are not part of the
- *     stream.
+ * (3) Newlines between units are not part of the stream.
  * (4) A unit that is incomplete when the connection closes is discarded; PSYNC requests it again.
  * (5) The stream stops before a command that cannot be run, because later commands might depend on
  *     that command. `propagation-error-behavior` can make the replica skip the command instead,
@@ -32,7 +31,6 @@ import { replyErrors, wrongArity } from '../../../database/engine/reply-error.ts
 import type { RequestBatch } from '../../../database/engine/request-batch.ts';
 import type { Session } from '../../../database/engine/session.ts';
 import { loggedError, logUnexpectedError } from '../../../database/engine/unexpected-error.ts';
-import { isFilesVersion, versionLineBytesMax, versionPrefix } from '../restart/files-version.ts';
 import { isExpiry } from './expiries.ts';
 
 /** The user of a `PrimaryStream`: a replica's link to its primary, or a slot import. */
@@ -46,8 +44,6 @@ export interface StreamOwner {
    * `hasWrite` ignores expiries, which a primary repeats if it loses them in a restart.
    */
   applied(bytes: Uint8Array, start: number, end: number, hasWrite: boolean): void;
-  /** Receives the version of the primary's files. Without this, such a line is invalid. */
-  filesReported?(version: string): void;
   /** Receives a log message about invalid input. */
   reportError(line: string): void;
 }
@@ -67,7 +63,6 @@ export interface StreamRefusal {
 
 const newline = 10;
 const carriageReturn = 13;
-const versionByte = versionPrefix.charCodeAt(0);
 const bytesMin = 16 * 1024;
 const bytesKept = 1024 * 1024;
 /** A longer unit would not fit in one array and is rejected. */
@@ -162,9 +157,7 @@ export class PrimaryStream {
     while (at < end && !this.isBroken) {
       if (this.#isAside(bytes[at])) {
         this.#settle(bytes);
-        const length = isLineEnd(bytes[at]) ? 1 : this.#takeVersion(bytes, at, end);
-        if (length === 0) break;
-        at += length;
+        at++;
         this.#unitAt = at;
         this.#fedAt = at;
         continue;
@@ -192,18 +185,7 @@ export class PrimaryStream {
 
   /** See (3). */
   #isAside(byte: number): boolean {
-    const isVersion = byte === versionByte && this.#owner.filesReported !== undefined;
-    return this.#unitBytes === 0 && (isVersion || isLineEnd(byte));
-  }
-
-  /** Returns the length of the line, or 0 if it is incomplete or invalid. */
-  #takeVersion(bytes: Uint8Array, at: number, end: number): number {
-    const text = latin1(bytes, at, Math.min(end, at + versionLineBytesMax));
-    const length = text.indexOf('\n') + 1;
-    const version = text.slice(versionPrefix.length, length - 1);
-    if (length > 0 && isFilesVersion(version)) this.#owner.filesReported?.(version);
-    else if (length > 0 || text.length === versionLineBytesMax) this.#fail(bytes, at, end);
-    return this.isBroken ? 0 : length;
+    return this.#unitBytes === 0 && isLineEnd(byte);
   }
 
   #runBatch(bytes: Uint8Array): void {

@@ -7,8 +7,7 @@ import { failoverWindowSeconds } from './rollback.ts';
 import type { StartupReport } from './startup-report.ts';
 import type { SourceVerdict } from './verdict.ts';
 
-export const restoredLine = (reason: string): string =>
-  `The data files count as restored: ${reason}.`;
+const restoredLine = (reason: string): string => `The data files count as restored: ${reason}.`;
 
 const unknownAgeLine =
   'This server cannot tell how old the loaded data is, because it has no replication offset.';

@@ -101,7 +101,6 @@ export class RollbackGuard {
   primaryChanged(cause: 'operator' | 'failover'): void {
     this.#ruling = undefined;
     this.#linkedUs = Number.NEGATIVE_INFINITY;
-    this.#server.replication.ownFiles.primaryVersion = '';
     // REPLICAOF on a server that has just restarted only repeats its configuration.
     this.isRepointed ||= cause === 'failover' || this.#claim === 'live';
     if (cause === 'failover') {

@@ -1,194 +1,176 @@
 /**
- * The specification of a restart: what a server concludes from each state of its directory. Records
- * are given as they are on disk. `rollback.test.ts` continues with the replica's decision.
+ * The specification of a restart: what a server concludes from each state of its directory.
+ * `rollback.test.ts` continues with the replica's decision.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FileStat } from '../../../common/platform/disk.ts';
 import {
   chooseFile,
   type FoundAof,
   type FoundRdb,
+  type Setting,
+  type Survey,
 } from '../../../database/persistence/restart/file-choice.ts';
-import { parseStateRecord } from '../../../database/persistence/restart/state-record.ts';
-import type { SurveyedFile } from './survey.ts';
+import { readOldRecords } from '../../../database/persistence/restart/old-records.ts';
+import {
+  type AofUse,
+  formatRecord,
+  type PeerRecord,
+  parseRecord,
+  type Relation,
+  type RunRecord,
+} from '../../../database/persistence/restart/record.ts';
 import { judgeFiles, judgeSource, type LoadFacts } from './verdict.ts';
 
 /** The server last wrote its files at time 100. Operators act at time 200. */
-const rdb: FoundRdb = {
-  fingerprint: 'saved',
-  isEmpty: false,
-  modifiedMs: 100,
-  placedMs: 100,
-  changedMs: 100,
-};
-const aof: FoundAof = { extent: [2, 2, 500], isUnused: false, modifiedMs: 100, placedMs: 100 };
-const touched = { modifiedMs: 200, placedMs: 200, changedMs: 200 };
-const otherRdb = { ...rdb, ...touched, fingerprint: 'backup' };
-const unusedAof: FoundAof = { ...aof, extent: [1, 1, 90], isUnused: true };
+const rdb: FoundRdb = { fingerprint: '9 saved', isEmpty: false, modifiedMs: 100 };
+const aof: FoundAof = { extent: [2, 2, 500], isUnused: false };
+const manifest = { fingerprint: 'manifest', modifiedMs: 100 };
+const touchedRdb = { rdb: { ...rdb, modifiedMs: 200 } };
+const otherRdb = { rdb: { ...rdb, fingerprint: '9 backup', modifiedMs: 200 } };
+const touchedAof = { manifest: { ...manifest, modifiedMs: 200 } };
+const unusedAof = { aof: { extent: [1, 1, 90], isUnused: true } } as const;
+const [noRdb, noAof] = [{ rdb: undefined }, { aof: undefined, manifest: undefined }];
+const noRecord = { record: undefined, knowsAof: false };
 
-const state = (extent: string, newer: string, switchedOn = 0): string =>
-  `rdb saved\naof ${extent}\nnewer ${newer}\nswitched-on ${switchedOn}\nrdb-changed 100\n`;
-const aofHasGrown = state('2 2 400', 'same');
-const aofHasStopped = state('2 2 500', 'rdb');
-const aofWasSwitchedOn = state('2 2 90', 'aof', 1);
-
-const own = (end: string, created = 100): string =>
-  `rdb saved 100\naof manifest 100\nsentinel 3\nreplicas 2\nend ${end}\ncreated ${created}\n`;
-
-interface Situation {
-  readonly appendonly?: 'yes';
-  readonly rdb?: FoundRdb;
-  readonly aof?: FoundAof;
-  /** `.dump.rdb.state` */
-  readonly state?: string;
-  /** `.dump.rdb.own`, by default as a crash leaves it. */
-  readonly own?: string;
-  /** A replica remembers a later version of the files. */
-  readonly isDisproved?: true;
-  readonly load?: Partial<LoadFacts>;
+/** Both files, and a record of how they related when the AOF had `bytes`. */
+function after(aofUse: AofUse, newer: Relation['newer'], bytes: number): Survey {
+  const relation: Relation = { newer, extent: [2, 2, bytes] };
+  const record: RunRecord = { rdb, savedMs: 100, manifest, relation, aofUse, end: 'crash' };
+  return { rdb, aof, manifest, record, knowsAof: true };
 }
 
-const [rdbAlone, aofAlone] = [{ rdb }, { appendonly: 'yes', aof }] as const;
-const both = { appendonly: 'yes', rdb, aof } as const;
-const nothing = { isEmpty: true, hasPosition: false };
-const backup = { hasRestoreFrom: true, hasLoadedRdb: true };
+const shutDown = after('on', 'same', 500);
+const crashed = after('on', 'same', 400);
+const switchedOn = after('switched', 'aof', 90);
+const stopped = after('off', 'rdb', 500);
+const old = (state: string, isEmbedded = false) =>
+  readOldRecords({ state, own: '', history: '', isEmbedded }, { rdb, manifest });
 
-const ownData = 'own';
-const noData = 'none';
-const unknownAge = 'other';
-const rdbReplaced = 'other: the RDB file is not the one that this server left';
-const aofReplaced = 'other: the AOF is not the one that this server left';
-const noSave = 'other: this server was stopped with SHUTDOWN NOSAVE';
-const aofEdited = 'other: after a shutdown, the AOF lacks writes only if it was edited or replaced';
-const noRecord = 'other: this server has no record of writing them';
-const copied = 'other: their directory has been copied, or moved to another disk';
-const disproved = 'other: a replica knows that later ones were saved';
-const fromBackup = 'other: restore-from has taken them from a backup';
+const settings: readonly Setting[] = ['default', 'yes', 'no', 'save', 'cache', 'off'];
 
 /**
- * `loads` names the file that is loaded, and the other one if it must be kept because it may have
- * data of its own. `source` is what the replicas are told. They never overrule `other`.
+ * The file that each of `settings` loads. `+` means that the other one is kept, because it may have
+ * data of its own.
  */
 // biome-ignore format: one situation per line
-const situations: readonly (readonly [name: string, Situation, loads: string, source: string])[] = [
-  ['an empty directory', { own: '', load: nothing }, 'rdb', noData],
-  ['deleted files', { load: nothing }, 'rdb', noData],
+const choices: readonly (readonly [name: string, Survey, loads: string])[] = [
+  ['an empty directory', { ...noRdb, ...noAof, ...noRecord }, 'aof aof rdb rdb rdb rdb'],
+  ['an RDB file from Redis', { rdb, ...noAof, ...noRecord }, 'rdb rdb rdb rdb rdb rdb'],
+  ['an AOF that was moved away', { ...crashed, ...noAof }, 'rdb rdb rdb rdb rdb rdb'],
+  ['another RDB file beside an unused AOF', { ...crashed, ...otherRdb, ...unusedAof }, 'rdb rdb rdb rdb rdb rdb'],
 
-  // Only an RDB file.
-  ['a crash', rdbAlone, 'rdb', ownData],
-  ['a shutdown with a save', { rdb, own: own('saved') }, 'rdb', ownData],
-  ['a shutdown without a save', { rdb, own: own('unsaved') }, 'rdb', ownData],
-  ['SHUTDOWN NOSAVE', { rdb, own: own('nosave') }, 'rdb', noSave],
-  ['another RDB file', { rdb: otherRdb }, 'rdb', rdbReplaced],
-  ['the same RDB file, touched', { rdb: { ...rdb, ...touched } }, 'rdb', rdbReplaced],
-  ['chown, or cp -p of the same file', { rdb: { ...rdb, changedMs: 200 } }, 'rdb', ownData],
-  ['an RDB file from Redis', { rdb, own: '' }, 'rdb', noRecord],
-  ['a torn record', { rdb, own: own('crash').slice(0, -1) }, 'rdb', noRecord],
-  ['a record of 0.4.0', { rdb, own: 'rdb 9 100\naof \nsentinel 3\n' }, 'rdb', ownData],
-  ['a copied directory', { rdb, own: own('crash', 50) }, 'rdb', copied],
-  ['a file system without creation times', { rdb, own: own('crash', 0) }, 'rdb', ownData],
-  ['a directory that was overwritten in place', { rdb, isDisproved: true }, 'rdb', disproved],
-  ['an RDB file and appendonly yes', { appendonly: 'yes', rdb }, 'rdb', ownData],
+  ['an AOF from Redis', { ...crashed, ...noRdb, ...noRecord }, 'aof aof aof aof rdb+ rdb+'],
+  ['only the AOF of the last run', { ...crashed, ...noRdb }, 'aof aof aof aof rdb+ rdb+'],
+  ['only an AOF that CONFIG SET enabled', { ...switchedOn, ...noRdb }, 'aof aof aof aof aof aof'],
+  ['only an AOF that was abandoned', { ...stopped, ...noRdb }, 'rdb+ aof rdb+ rdb+ rdb+ rdb+'],
+  ['a directory of open() or of a restore', { ...after('sole', 'aof', 0), ...noRdb }, 'aof aof aof aof aof rdb+'],
+  ['a directory of open() in 0.9.0', { ...crashed, ...noRdb, ...old('', true) }, 'aof aof aof aof aof rdb+'],
 
-  // Only an AOF.
-  ['a crash with an AOF', aofAlone, 'aof', ownData],
-  ['a shutdown with an AOF', { ...aofAlone, own: own('unsaved') }, 'aof', aofEdited],
-  ['SHUTDOWN NOSAVE with an AOF', { ...aofAlone, own: own('nosave') }, 'aof', noSave],
-  ['a touched AOF', { ...aofAlone, aof: { ...aof, ...touched } }, 'aof', aofReplaced],
-  ['an AOF without a position', { ...aofAlone, load: { hasPosition: false } }, 'aof', unknownAge],
-  ['an unused AOF', { ...aofAlone, aof: unusedAof, load: nothing }, 'aof', noData],
-  ['an AOF that deletes all keys', { ...aofAlone, load: nothing }, 'aof', unknownAge],
-  ['an AOF and appendonly no', { aof }, 'aof', ownData],
-  ['an AOF that the server has gone on without',
-    { aof, state: aofHasStopped, load: nothing }, 'rdb, keeps aof', noData],
+  ['a shutdown', shutDown, 'aof aof rdb rdb rdb rdb'],
+  ['a crash', crashed, 'aof aof rdb+ aof rdb+ rdb+'],
+  ['an AOF that CONFIG SET enabled', switchedOn, 'aof aof aof+ aof+ aof+ aof+'],
+  ['a save after the AOF stopped', stopped, 'rdb+ rdb+ rdb rdb rdb rdb'],
+  ['a stopped AOF that another server has continued', after('off', 'rdb', 400), 'aof+ aof+ rdb+ rdb+ rdb+ rdb+'],
+  ['a run that ignored a newer AOF', after('off', 'neither', 500), 'rdb+ aof+ rdb+ rdb+ rdb+ rdb+'],
+  ['a run that ignored the RDB file', after('on', 'neither', 400), 'aof+ aof+ rdb+ aof+ rdb+ rdb+'],
+  ['an AOF that lacks recorded bytes', after('on', 'same', 600), 'rdb+ aof+ rdb+ rdb+ rdb+ rdb+'],
 
-  // Both, with appendonly yes.
-  ['an AOF that has grown since the save', { ...both, state: aofHasGrown }, 'aof', ownData],
-  ['both files without a state file', both, 'aof, keeps rdb', ownData],
-  ['another RDB file beside the AOF',
-    { ...both, rdb: otherRdb, state: aofHasGrown }, 'aof, keeps rdb', ownData],
-  ['another RDB file beside an unused AOF',
-    { ...both, rdb: otherRdb, aof: unusedAof }, 'rdb', rdbReplaced],
-  ['an empty RDB file from elsewhere',
-    { appendonly: 'yes', rdb: { ...otherRdb, isEmpty: true }, load: nothing }, 'aof', rdbReplaced],
-  ['an AOF that is shorter than recorded',
-    { ...both, state: state('2 2 600', 'same') }, 'aof, keeps rdb', ownData],
-  ['files that are recorded as unrelated',
-    { ...both, state: state('0 0 0', 'rdb') }, 'aof, keeps rdb', ownData],
-  ['a save after the AOF stopped', { ...both, state: aofHasStopped }, 'rdb, keeps aof', ownData],
-  ['a stopped AOF that was touched',
-    { ...both, aof: { ...aof, ...touched }, state: aofHasStopped }, 'aof, keeps rdb', aofReplaced],
-  ['a stopped AOF without the time that the shutdown gave it',
-    { ...both, state: `${aofHasStopped}backdated 1100\n` }, 'aof, keeps rdb', ownData],
-  ['a stopped AOF in a copied directory',
-    { ...both, rdb: { ...rdb, placedMs: 200 }, aof: { ...aof, placedMs: 200 },
-      state: aofHasStopped, own: own('crash', 50) }, 'rdb, keeps aof', copied],
-  ['a stopped AOF that has grown',
-    { ...both, state: state('2 2 400', 'rdb') }, 'aof, keeps rdb', ownData],
+  ['an AOF that was cut and touched', { ...after('on', 'same', 600), ...touchedAof }, 'aof+ aof+ rdb+ aof+ rdb+ rdb+'],
+  ['a stopped AOF that was touched', { ...stopped, ...touchedAof }, 'aof+ aof+ rdb rdb rdb rdb'],
+  ['a touched RDB file', { ...crashed, ...touchedRdb }, 'rdb+ aof rdb+ rdb+ rdb+ rdb+'],
+  ['a touched RDB file after CONFIG SET', { ...switchedOn, ...touchedRdb }, 'rdb+ aof rdb+ rdb+ rdb+ rdb+'],
+  ['both files touched', { ...crashed, ...touchedRdb, ...touchedAof }, 'aof aof rdb+ aof rdb+ rdb+'],
+  ['another RDB file after a shutdown', { ...shutDown, ...otherRdb }, 'rdb+ aof+ rdb+ rdb+ rdb+ rdb+'],
+  ['another RDB file after a crash', { ...crashed, ...otherRdb }, 'neither aof+ rdb+ rdb+ rdb+ rdb+'],
+  ['both files without a record', { ...crashed, ...noRecord }, 'neither aof+ rdb+ rdb+ rdb+ rdb+'],
 
-  // Both, with appendonly no.
-  ['a disabled AOF that the snapshot contains', { rdb, aof, state: aofHasStopped }, 'rdb', ownData],
-  ['a disabled AOF with later writes', { rdb, aof, state: aofHasGrown }, 'rdb, keeps aof', ownData],
-  ['an AOF that CONFIG SET enabled',
-    { rdb, aof, state: aofWasSwitchedOn }, 'aof, keeps rdb', ownData],
-  ['an AOF that CONFIG SET enabled, and a touched RDB file',
-    { rdb: { ...rdb, ...touched }, aof, state: aofWasSwitchedOn }, 'rdb, keeps aof', rdbReplaced],
-
-  // No files, and a backup.
-  ['restore-from', { load: backup }, 'rdb', fromBackup],
-  ['restore-if-empty', { load: { ...backup, restoresAutomatically: true } }, 'rdb', ownData],
+  ['a crash of 0.9.0', { ...crashed, ...old('rdb 9 saved\naof 2 2 400\nnewer same\nswitched-on 0\nrdb-changed 100\n') }, 'aof aof rdb+ aof rdb+ rdb+'],
+  ['a stopped AOF of 0.9.0', { ...crashed, ...old('rdb 9 saved\naof 2 2 500\nnewer rdb\nswitched-on 0\nrdb-changed 100\nbackdated 1100\n') }, 'rdb+ rdb+ rdb rdb rdb rdb'],
+  ['unrelated files of 0.9.0', { ...crashed, ...old('rdb 9 saved\naof 0 0 0\nnewer rdb\nswitched-on 0\nrdb-changed 100\n') }, 'aof+ aof+ rdb+ aof+ rdb+ rdb+'],
 ];
 
-for (const [name, situation, loads, source] of situations) {
-  test(`${name}: loads ${loads}, and reports ${source}`, () => {
-    assert.deepEqual(verdictsOn(situation), { loads, source });
+for (const [name, survey, expected] of choices) {
+  test(`${name}: ${expected}`, () => {
+    const loaded = settings.map((setting) => {
+      const { isOtherUnique, loads } = chooseFile(survey, setting);
+      return isOtherUnique && loads !== 'neither' ? `${loads}+` : loads;
+    });
+    assert.equal(loaded.join(' '), expected);
   });
 }
 
-function verdictsOn(situation: Situation): { loads: string; source: string } {
-  const { aof, appendonly, isDisproved = false, rdb } = situation;
-  const record = parseStateRecord(situation.state ?? '');
-  const { isOtherUnique, loads } = chooseFile({ aof, rdb, record }, appendonly === 'yes');
-  const survey = {
-    rdb: surveyed(rdb?.fingerprint ?? '', rdb),
-    aof: surveyed('manifest', aof),
-    recordPath: '/.dump.rdb.own',
-    recordText: situation.own ?? own('crash'),
-    recordStat: statAt(100),
-    incrementStat: undefined,
-    place: 1,
-  };
-  const { because, source } = judgeSource(judgeFiles(survey, { isDisproved }), {
-    hasLoadedRdb: loads === 'rdb' && rdb !== undefined,
-    hasPosition: true,
-    isEmpty: false,
-    isAofUsed: appendonly === 'yes' && aof?.isUnused === false,
-    hasRestoreFrom: false,
-    restoresAutomatically: false,
-    ...situation.load,
+const ours: PeerRecord = {
+  isRdbOwn: true,
+  isAofOwn: true,
+  sentinels: 3,
+  replicas: 2,
+  end: 'crash',
+};
+const oldPeers = (own: string) =>
+  readOldRecords({ state: '', own, history: '', isEmbedded: false }, { rdb, manifest }).record
+    ?.peers;
+const own090 = 'rdb 9 saved 100\naof 7 sum 100 50\nsentinel 3\nreplicas 2\nend crash\ncreated 50\n';
+const nothing = { isEmpty: true, hasPosition: false };
+const rdbReplaced = 'other: the RDB file is not the one that this server left';
+const unrecorded = 'other: this server has no record of writing them';
+const noSave = 'other: this server was stopped with SHUTDOWN NOSAVE';
+
+/** What the replicas are told about the file that was loaded. They never overrule `other`. */
+// biome-ignore format: one situation per line
+const sources: readonly (readonly [name: string, file: 'rdb' | 'aof' | 'none', PeerRecord | undefined, Partial<LoadFacts>, source: string])[] = [
+  ['an empty directory', 'none', undefined, nothing, 'none'],
+  ['deleted files', 'none', ours, nothing, 'none'],
+  ['a crash', 'rdb', ours, {}, 'own'],
+  ['a shutdown with a save', 'rdb', { ...ours, end: 'saved' }, {}, 'own'],
+  ['a shutdown without a save', 'rdb', { ...ours, end: 'unsaved' }, {}, 'own'],
+  ['SHUTDOWN NOSAVE', 'rdb', { ...ours, end: 'nosave' }, {}, noSave],
+  ['another RDB file', 'rdb', { ...ours, isRdbOwn: false }, {}, rdbReplaced],
+  ['an RDB file from Redis', 'rdb', undefined, {}, unrecorded],
+  ['a crash of 0.9.0', 'rdb', oldPeers(own090), {}, 'own'],
+  ['a crash of 0.9.0 with an AOF', 'aof', oldPeers(own090), {}, 'own'],
+  ['a touched file of 0.9.0', 'rdb', oldPeers(own090.replace('100', '90')), {}, rdbReplaced],
+  ['a record of 0.4.0', 'rdb', oldPeers('rdb 9 100\naof \nsentinel 3\n'), {}, rdbReplaced],
+  ['a crash with an AOF', 'aof', ours, {}, 'own'],
+  ['a shutdown with an AOF', 'aof', { ...ours, end: 'unsaved' }, {}, 'other: after a shutdown, the AOF lacks writes only if it was edited or replaced'],
+  ['SHUTDOWN NOSAVE with an AOF', 'aof', { ...ours, end: 'nosave' }, {}, noSave],
+  ['another AOF', 'aof', { ...ours, isAofOwn: false }, {}, 'other: the AOF is not the one that this server left'],
+  ['an AOF without a position', 'aof', ours, { hasPosition: false }, 'other'],
+  ['an unused AOF', 'aof', ours, { ...nothing, isAofUsed: false }, 'none'],
+  ['an AOF that deletes all keys', 'aof', ours, nothing, 'other'],
+  ['restore-from', 'none', ours, { hasRestoreFrom: true }, 'other: restore-from has taken them from a backup'],
+  ['restore-if-empty', 'none', ours, { hasRestoreFrom: true, restoresAutomatically: true }, 'own'],
+];
+
+for (const [name, file, peers, load, expected] of sources) {
+  test(`${name}: reports ${expected}`, () => {
+    const files = judgeFiles({
+      rdb: file === 'rdb' ? rdb : undefined,
+      manifest: file === 'aof' ? manifest : undefined,
+      record: crashed.record && { ...crashed.record, peers },
+      knowsAof: true,
+    });
+    const { because, source } = judgeSource(files, {
+      hasLoadedRdb: file === 'rdb',
+      hasPosition: true,
+      isEmpty: false,
+      isAofUsed: file === 'aof',
+      hasRestoreFrom: false,
+      restoresAutomatically: false,
+      ...load,
+    });
+    assert.equal(because === undefined ? source : `${source}: ${because}`, expected);
   });
-  return {
-    loads: isOtherUnique ? `${loads}, keeps ${loads === 'aof' ? 'rdb' : 'aof'}` : loads,
-    source: because === undefined ? source : `${source}: ${because}`,
-  };
 }
 
-function surveyed(contents: string, file: FoundRdb | FoundAof | undefined): SurveyedFile {
-  const stamp = file && `${contents} ${file.modifiedMs}`;
-  return { stamp, stat: file && statAt(file.modifiedMs) };
-}
-
-function statAt(ms: number): FileStat {
-  return { kind: 'file', sizeBytes: 9, mode: 0o644, modifiedMs: ms, changedMs: ms, createdMs: ms };
-}
-
-test('without appendonly, a copy of the whole directory loads its newer AOF', () => {
-  const record = parseStateRecord(aofHasGrown);
-  const loads = (directoryMs: number, modifiedMs = 100): string => {
-    const log = { ...aof, directoryMs, modifiedMs };
-    const found = { rdb: { ...rdb, ...touched }, aof: log, record };
-    return chooseFile(found, false, 'nothing').loads;
-  };
-  assert.deepEqual([loads(200), loads(200, 300), loads(50)], ['aof', 'aof', 'rdb']);
+test('a line that is cut short or damaged leaves the previous record', () => {
+  const [first, second] = [1, 2].map((writtenMs) =>
+    formatRecord({ ...(crashed.record ?? assert.fail()), writtenMs }),
+  );
+  for (let length = 1; length < second.length - 1; length++) {
+    const torn = first + second.slice(0, length);
+    assert.equal(parseRecord(torn)?.writtenMs, 1);
+    assert.equal(parseRecord(`${torn}\0${second.slice(length + 1)}`)?.writtenMs, 1);
+    assert.equal(parseRecord(torn + second)?.writtenMs, 2);
+  }
 });

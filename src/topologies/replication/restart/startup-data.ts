@@ -19,10 +19,10 @@ import type { Continuation } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
 import { parseDataPosition } from '../position/data-position.ts';
 import type { Replication } from '../replication.ts';
-import { olderDataLine, restoredLine } from './older-data.ts';
+import { olderDataLine } from './older-data.ts';
 import { failoverWindowSeconds, type RollbackState } from './rollback.ts';
 import type { StartupReport } from './startup-report.ts';
-import { disprovedReason, judgeSource, type LoadFacts, type SourceVerdict } from './verdict.ts';
+import { judgeSource, type LoadFacts, type SourceVerdict } from './verdict.ts';
 
 const secondUs = 1_000_000;
 /** How long a replica's report is valid. */
@@ -110,15 +110,6 @@ export class StartupData {
     const counted = this.#replication.syncWrites.state === 'off' ? 'changes' : 'acknowledged';
     const hasNewWrites = this.#writes[counted] !== this.#before[counted];
     return { ...this.#loaded, hasNewWrites, isEmpty: this.#wasEmpty, seconds: this.seconds };
-  }
-
-  /** Called with the version of this server's files that a replica remembers. */
-  filesRecalled(version: string): void {
-    const { ownFiles } = this.#replication;
-    if (this.source !== 'own' || !ownFiles.recalled(version)) return;
-    this.#loaded = { ...this.#loaded, source: 'other', because: disprovedReason };
-    this.#hasExplained = true;
-    this.#server.log.write('notice', restoredLine(disprovedReason));
   }
 
   /**

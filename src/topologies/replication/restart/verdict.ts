@@ -4,8 +4,8 @@
  * functions here are pure, and `situations.test.ts` lists their verdicts.
  */
 
-import { type FoundRecord, parseOwnRecord, type RunEnd } from './own-record.ts';
-import { isRecorded, type Survey, type SurveyedFile } from './survey.ts';
+import type { Survey } from '../../../database/persistence/restart/file-choice.ts';
+import type { PeerRecord, RunEnd } from '../../../database/persistence/restart/record.ts';
 
 export type FileOrigin =
   | { readonly is: 'none' | 'own' }
@@ -18,7 +18,7 @@ export interface FilesVerdict {
   /** Undefined if no record that can be trusted says so. */
   readonly lastEnd: RunEnd | undefined;
   /** The part of the record that still applies. The new run begins with it. */
-  readonly inherited: Omit<FoundRecord, 'createdMs' | 'end' | 'fileId'>;
+  readonly inherited: PeerRecord;
 }
 
 /** What start-up has made of the files. */
@@ -41,15 +41,12 @@ export interface SourceVerdict {
   readonly because?: string;
 }
 
-export const disprovedReason = 'a replica knows that later ones were saved';
-
-const noRecord: FilesVerdict['inherited'] = {
-  rdb: undefined,
-  aof: undefined,
+const noRecord: PeerRecord = {
+  isRdbOwn: false,
+  isAofOwn: false,
   sentinels: 0,
   replicas: 0,
-  restoredPosition: undefined,
-  primaryVersion: '',
+  end: 'crash',
 };
 
 /** The verdict for a server that was told to ignore its directory. */
@@ -60,27 +57,18 @@ export const noFiles: FilesVerdict = {
   inherited: noRecord,
 };
 
-/** `isDisproved` is true if a replica has shown that the record is a copy (`files-version.ts`). */
-export function judgeFiles(survey: Survey, { isDisproved = false } = {}): FilesVerdict {
-  const record = parseOwnRecord(survey.recordText);
-  if (isDisproved) return allRestored(survey, record, disprovedReason);
-  if (record === undefined) {
-    return allRestored(survey, record, 'this server has no record of writing them');
+export function judgeFiles({ manifest, rdb, record }: Omit<Survey, 'aof'>): FilesVerdict {
+  const peers = record?.peers;
+  if (peers === undefined) {
+    const because = 'this server has no record of writing them';
+    return { ...noFiles, rdb: originOf(rdb, because), aof: originOf(manifest, because) };
   }
-  // A record that was restored together with the files would vouch for them.
-  const { createdMs, inode } = survey.recordStat ?? {};
-  if ((record.createdMs ?? createdMs) !== createdMs || (record.fileId ?? inode) !== inode) {
-    return allRestored(survey, record, 'their directory has been copied, or moved to another disk');
-  }
-  const rdb = isRecorded(survey.rdb, record.rdb) ? survey.rdb.stamp : undefined;
-  const aof = isRecorded(survey.aof, record.aof) ? survey.aof.stamp : undefined;
-  const { end, primaryVersion, replicas, sentinels } = record;
-  const restoredPosition = rdb && record.restoredPosition;
+  const { end, isAofOwn, isRdbOwn } = peers;
   return {
-    rdb: originOf(survey.rdb, rdb === undefined ? replaced('RDB file') : whyRdbIsChosen(end)),
-    aof: originOf(survey.aof, aof === undefined ? replaced('AOF') : whyAofIsChosen(end)),
+    rdb: originOf(rdb, isRdbOwn ? whyRdbIsChosen(end) : replaced('RDB file')),
+    aof: originOf(manifest, isAofOwn ? whyAofIsChosen(end) : replaced('AOF')),
     lastEnd: end,
-    inherited: { rdb, aof, sentinels, replicas, restoredPosition, primaryVersion },
+    inherited: { ...peers, restoredPosition: isRdbOwn ? peers.restoredPosition : undefined },
   };
 }
 
@@ -111,23 +99,8 @@ function sourceOf({ aof, rdb }: FilesVerdict, load: LoadFacts): SourceVerdict['s
   return load.isAofUsed ? 'other' : 'none';
 }
 
-/** What the record says about the deployment still applies. */
-function allRestored(
-  survey: Survey,
-  record: FoundRecord | undefined,
-  because: string,
-): FilesVerdict {
-  const { primaryVersion, replicas, sentinels } = record ?? noRecord;
-  return {
-    rdb: originOf(survey.rdb, because),
-    aof: originOf(survey.aof, because),
-    lastEnd: undefined,
-    inherited: { ...noRecord, primaryVersion, replicas, sentinels },
-  };
-}
-
-function originOf({ stat }: SurveyedFile, because: string | undefined): FileOrigin {
-  if (stat === undefined) return { is: 'none' };
+function originOf(file: object | undefined, because: string | undefined): FileOrigin {
+  if (file === undefined) return { is: 'none' };
   return because === undefined ? { is: 'own' } : { is: 'restored', because };
 }
 
@@ -136,12 +109,12 @@ function replaced(file: string): string {
 }
 
 /** Returns why an unchanged RDB file counts as restored, if it does. */
-function whyRdbIsChosen(end: RunEnd | undefined): string | undefined {
+function whyRdbIsChosen(end: RunEnd): string | undefined {
   return end === 'nosave' ? 'this server was stopped with SHUTDOWN NOSAVE' : undefined;
 }
 
 /** The same for an AOF. Its stamp does not show whether commands were cut off its end. */
-function whyAofIsChosen(end: RunEnd | undefined): string | undefined {
+function whyAofIsChosen(end: RunEnd): string | undefined {
   if (end === 'saved' || end === 'unsaved') {
     return 'after a shutdown, the AOF lacks writes only if it was edited or replaced';
   }

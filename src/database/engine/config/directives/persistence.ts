@@ -53,7 +53,7 @@ export const persistenceDirectives = {
     min: 1024,
     flags: ['hidden'],
   },
-  appendonly: { kind: 'bool', default: false, flags: ['deny-loading'] },
+  appendonly: { kind: 'bool', default: false, isDefaultImplied: true, flags: ['deny-loading'] },
   appendfilename: {
     kind: 'text',
     default: 'appendonly.aof',

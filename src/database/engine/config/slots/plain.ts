@@ -62,7 +62,9 @@ export class BoolSlot implements Slot {
   }
 
   rewrite(lines: RewriteLines): void {
-    const isNeeded = this.row.differsIfGiven ? this.#isGiven : this.#value !== this.#default;
+    const isChanged =
+      this.#value !== (this.row.isDefaultImplied ? this.row.default : this.#default);
+    const isNeeded = this.row.differsIfGiven ? this.#isGiven : isChanged;
     lines.put(this.name, `${this.name} ${this.get()}`, isNeeded);
   }
 }

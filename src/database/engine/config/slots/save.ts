@@ -24,7 +24,7 @@ export class SaveSlot implements Slot {
   readonly row: SpecialRow;
   #points: readonly ExactSavePoint[] = savePointsDefault;
   /** True once a `save` line has been read from a file. Further lines then add to the list. */
-  #isFromFile = false;
+  isFromFile = false;
 
   constructor(row: SpecialRow) {
     this.row = row;
@@ -38,8 +38,8 @@ export class SaveSlot implements Slot {
     const isEmptied = args.length === 1 && untilNul(args[0]) === '';
     const points = isEmptied ? [] : parsePoints(args);
     if (points === undefined) return { wrong: 'Invalid save parameters' };
-    const isAdded = origin === 'file' && this.#isFromFile && !isEmptied;
-    if (origin === 'file') this.#isFromFile = true;
+    const isAdded = origin === 'file' && this.isFromFile && !isEmptied;
+    if (origin === 'file') this.isFromFile = true;
     this.#points = isAdded ? [...this.#points, ...points] : points;
     return 'changed';
   }

@@ -15,14 +15,9 @@ export interface OriginFile {
   readonly created: string;
   /** When the file was written: at the start of the server's last run, or at its end. */
   readonly writtenMs: number;
-  /**
-   * The size, modification time and change time of an RDB file that the server has loaded or
-   * written.
-   */
-  readonly rdb: string;
 }
 
-const pattern = /^origin (\w+)\nplace (.*)\ndirectory (\d*) (\d*)\nwritten (\d+)\nrdb (.*)\n/;
+const pattern = /^origin (\w+)\nplace (.*)\ndirectory (\d*) (\d*)\nwritten (\d+)\n/;
 
 export function originPath(directory: string, rdbName = 'dump.rdb'): string {
   return `${directory}/.${rdbName}.history`;
@@ -31,9 +26,9 @@ export function originPath(directory: string, rdbName = 'dump.rdb'): string {
 export function readOriginFile(disk: Disk, path: string): OriginFile | undefined {
   const text = disk.loadTextNow(path);
   const found = text instanceof Failure ? null : pattern.exec(text);
-  const [, first = '', place, inode, created, writtenMs, rdb] = found ?? [];
+  const [, first = '', place, inode, created, writtenMs] = found ?? [];
   const origin = parseOrigin(first);
-  return origin && { origin, place, inode, created, writtenMs: Number(writtenMs), rdb };
+  return origin && { origin, place, inode, created, writtenMs: Number(writtenMs) };
 }
 
 export function writeOriginFile(
@@ -41,10 +36,10 @@ export function writeOriginFile(
   path: string,
   file: Pick<OriginFile, 'origin'> & Partial<OriginFile>,
 ): Failure | undefined {
-  const { created = '', inode = '', origin, place = '', rdb = '', writtenMs = 0 } = file;
+  const { created = '', inode = '', origin, place = '', writtenMs = 0 } = file;
   return disk.replaceTextNow(
     path,
     `origin ${originText(origin)}\nplace ${place}\ndirectory ${inode} ${created}\n` +
-      `written ${Math.floor(writtenMs)}\nrdb ${rdb}\n`,
+      `written ${Math.floor(writtenMs)}\n`,
   );
 }

@@ -12,7 +12,7 @@
 import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import { sha256Hex } from '../../../../common/base/sha256.ts';
 import { Failure } from '../../../../common/platform/failure.ts';
-import { surveyAof } from '../../../../database/persistence/restart/file-survey.ts';
+import { loadedFiles } from '../../../../database/persistence/aof/manifest.ts';
 import type { BackupHost } from '../host.ts';
 import type { Question } from './lookup.ts';
 import { type OriginFile, originPath, readOriginFile, writeOriginFile } from './origin-file.ts';
@@ -32,7 +32,6 @@ export const historyMark = 'starling:history ';
 const announcedWithinUs = 500_000;
 /** The replicas of replicas attach unnoticed, so the announcement is repeated. */
 const announceEveryUs = 60_000_000;
-const rdbCheckUs = 1_000_000;
 
 export class Provenance {
   /** The history of the data, or that of the former data while `isSettled` is false. */
@@ -53,8 +52,6 @@ export class Provenance {
   #filesMs: number | undefined;
   #keys: number | undefined;
   #file: OriginFile | undefined;
-  #rdb = '';
-  #rdbCheckUs = 0;
   readonly #informed = new WeakSet<object>();
   #announced: Origin | undefined;
   #announcedUs = 0;
@@ -101,9 +98,10 @@ export class Provenance {
   #lastWriteMs(): number {
     const { aof, directory, platform } = this.#server;
     const manifest = aof.log.directory.read();
-    const log = manifest instanceof Failure ? undefined : surveyAof(aof.log.directory, manifest);
-    const rdb = platform.disk.statNow(directory.rdbPath);
-    return Math.max(log?.modifiedMs ?? 0, rdb instanceof Failure ? 0 : rdb.modifiedMs);
+    const files = manifest instanceof Failure ? [] : loadedFiles(manifest);
+    const paths = [directory.rdbPath, ...files.map(({ name }) => aof.log.directory.pathOf(name))];
+    const stats = paths.map((path) => platform.disk.statNow(path));
+    return Math.max(...stats.map((stat) => (stat instanceof Failure ? 0 : stat.modifiedMs)));
   }
 
   restoring(beginning: Beginning): void {
@@ -130,20 +128,6 @@ export class Provenance {
   /** True if the data is that of the server's last run, in the same history. */
   get isContinued(): boolean {
     return this.origin !== undefined && this.origin === this.#file?.origin;
-  }
-
-  /** Returns true if the RDB file is one that an earlier run loaded or wrote, and remembers it. */
-  hadRdb(): boolean {
-    const stamp = this.#rdbStamp();
-    const file = readOriginFile(this.#server.platform.disk, this.#path);
-    // In a copy of the whole directory, files have new creation times, and tar keeps only seconds.
-    const isCopy = file?.created !== this.#place().created;
-    const part = (text = ''): string => {
-      const [size, modifiedMs] = text.split(' ');
-      return isCopy ? `${size} ${Math.floor(Number(modifiedMs) / 1000)}` : text;
-    };
-    if (part(stamp) === part(file?.rdb)) this.#rdb = stamp;
-    return stamp !== '' && stamp === this.#rdb;
   }
 
   /** How a Raft group begins that is founded with the loaded data, if that is known. */
@@ -197,7 +181,6 @@ export class Provenance {
     if (link === undefined || link.state === 'connected')
       this.#keys = engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
     this.#announce();
-    this.#watchRdb();
   }
 
   #unsettle(waitUs: number): void {
@@ -304,35 +287,12 @@ export class Provenance {
 
   // The file.
 
-  /** Only a server without an AOF needs to recognize its RDB file; see restore-on-start.ts. */
-  #watchRdb(): void {
-    const { config, dataFiles, engine } = this.#server;
-    if (!config.bool('restore-if-empty') || engine.monotonicUs() < this.#rdbCheckUs) return;
-    this.#rdbCheckUs = engine.monotonicUs() + rdbCheckUs;
-    if (config.bool('appendonly')) return;
-    const stamp = this.#rdbStamp();
-    if (stamp === this.#rdb || !dataFiles.isRdbOwn) return;
-    this.#rdb = stamp;
-    this.save();
-  }
-
-  #rdbStamp(): string {
-    const { directory, platform } = this.#server;
-    const stat = platform.disk.statNow(directory.rdbPath);
-    if (stat instanceof Failure) return '';
-    // A change of owner or mode must not make the file look copied in. A system without creation
-    // times reports the change time instead, which shows in the times of the directory.
-    const home = platform.disk.statNow(directory.path);
-    const isDated = !(home instanceof Failure) && home.createdMs !== home.changedMs;
-    return `${stat.sizeBytes} ${stat.modifiedMs} ${(isDated && stat.createdMs) || 0}`;
-  }
-
   /** A failure is ignored, because the directory may be read-only; see (1). */
   save(): void {
     const { engine, platform } = this.#server;
     const { origin } = this;
     if (origin === undefined || engine.mode.isRaft) return;
-    const file = { origin, ...this.#place(), writtenMs: platform.clock.nowMs(), rdb: this.#rdb };
+    const file = { origin, ...this.#place(), writtenMs: platform.clock.nowMs() };
     writeOriginFile(platform.disk, this.#path, file);
   }
 
