@@ -44,7 +44,7 @@ import { closeChannel, movePrimary } from './members.ts';
 import { dropClients, sendReplicaOf, sendTransaction } from './orders.ts';
 import { runReconfigScript } from './reconfig-script.ts';
 import type { State } from './state.ts';
-import { reportedPrimary, swappedPrimary } from './successor.ts';
+import { hasStaleRole, reportedPrimary, swappedPrimary } from './successor.ts';
 import type { FailoverState, Primary, Replica } from './watched.ts';
 import { belongsToRaftGroup, isDisconnected } from './watched.ts';
 import { demoteIfPaused, endPause, keepPaused } from './write-pause.ts';
@@ -71,7 +71,8 @@ export function startIfNeeded(state: State, primary: Primary): void {
   if (!primary.isObjectivelyDown || primary.isFailingOver) return;
   const { failoverStartMs } = primary;
   const nextMs = failoverStartMs + attemptPeriods * timeoutMsOf(primary);
-  if (failoverStartMs === 0 || state.nowMs >= nextMs || hasReplicaAgain(state, primary)) {
+  const isDue = hasStaleRole(state, primary) && state.nowMs >= failoverStartMs + attemptPeriods * rollbackTimeoutMs;
+  if (failoverStartMs === 0 || state.nowMs >= nextMs || isDue || hasReplicaAgain(state, primary)) {
     if (shouldSkipElection(state, primary)) return;
     if (wouldWasteVotes(state, primary)) {
       primary.failoverStartMs = state.nowMs;
@@ -115,7 +116,7 @@ function countCandidates(state: State, { replicas }: Primary): number {
 function shouldSkipElection(state: State, primary: Primary): boolean {
   if (state.isChanged) return true;
   if (state.nowMs - primary.objectivelyDownSinceMs > deferToPeersMs) return false;
-  return countCandidates(state, primary) === 0;
+  return countCandidates(state, primary) === 0 && !hasStaleRole(state, primary);
 }
 
 /**
@@ -273,6 +274,10 @@ function selectReplica(state: State, primary: Primary): void {
   }
   if (isSemiSync(primary)) keepFence(state, primary);
   if (waitsForReports(state, primary)) return;
+  if (hasStaleRole(state, primary)) {
+    abortWithoutReplica(state, primary);
+    return;
+  }
   // If the old primary has swapped roles with a replica, prefer that replica. While the replicas
   // are fenced, do so only if the old primary has reported the swap in INFO during this attempt.
   const isTrusted = primary.fence === undefined || primary.infoMs >= primary.attemptSinceMs;
@@ -302,7 +307,7 @@ function select(state: State, primary: Primary, replica: Replica): void {
 
 function abortWithoutReplica(state: State, primary: Primary): void {
   state.event('warning', '-failover-abort-no-good-slave', primary);
-  if (areAllReplicas(state, primary)) {
+  if (areAllReplicas(state, primary) || hasStaleRole(state, primary)) {
     state.event('warning', '+fix-master-role', primary);
     sendTransaction(state, primary, ['NO', 'ONE'], 'none');
   }

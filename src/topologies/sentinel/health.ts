@@ -8,7 +8,7 @@ import { isRolledBack } from './choose-replica.ts';
 import { helloChannel, sendHello } from './hello.ts';
 import { closeChannel, removeIfDuplicate } from './members.ts';
 import type { State } from './state.ts';
-import { swappedPrimary } from './successor.ts';
+import { hasStaleRole, swappedPrimary } from './successor.ts';
 import type { AnyWatched, Channel, Primary, Replica } from './watched.ts';
 import { belongsToRaftGroup, isDisconnected } from './watched.ts';
 
@@ -232,7 +232,7 @@ export function silenceMs({ nowMs }: State, about: AnyWatched): number {
 function isNoPrimary(state: State, primary: Primary): boolean {
   const { nowMs, periods } = state;
   const { downAfterMs, isRebooting, rebootDownAfterMs, rebootedMs, role, roleSinceMs } = primary;
-  if (isRolledBack(state, primary)) return true;
+  if (isRolledBack(state, primary) || hasStaleRole(state, primary)) return true;
   // After a migration to Raft mode, promoting a replica would create a second primary.
   if (belongsToRaftGroup(primary)) return false;
   if (role === 'slave' && nowMs - roleSinceMs > downAfterMs) {

@@ -42,6 +42,8 @@ export interface Report {
   readonly withheldPriority: number;
   /** True if the replica has stopped at a replicated command that it could not apply. */
   readonly isStalled: boolean;
+  /** True if a command, rather than its configuration, gave the replica its primary. */
+  readonly isRepointed: boolean;
   readonly replicationId: string;
   /** True during a full sync. */
   readonly isSyncing: boolean;
@@ -104,6 +106,7 @@ export function readInfo(text: string): Report {
     priority: integer(fields.get('slave_priority')),
     withheldPriority: integer(fields.get('slave_priority_configured')) ?? 0,
     isStalled: fields.get('slave_stalled') === '1',
+    isRepointed: fields.get('master_repointed') !== 'no',
     replicationId: fields.get('master_replid') ?? '',
     isSyncing: fields.get('master_sync_in_progress') === '1',
     rollback: rollback === 'failover' || rollback === 'refused' ? rollback : undefined,

@@ -62,6 +62,8 @@ export class DataMember extends ServerMember {
   readonly #lines: readonly string[];
   /** Makes every attempt to replace a file fail. */
   isDiskFull = false;
+  /** The command line after the configuration file. */
+  args: readonly string[] = [];
 
   constructor(machine: Machine, lines: readonly string[]) {
     super(machine);
@@ -74,7 +76,7 @@ export class DataMember extends ServerMember {
       const lines = ['bind 0.0.0.0', 'protected-mode no', 'save ""', ...this.#lines, ''];
       keepFile(platform, serverFile, lines.join('\n'));
     }
-    start({ ...optionsOf(platform, serverFile, this), started });
+    start({ ...optionsOf(platform, serverFile, this), args: [serverFile, ...this.args], started });
   }
 
   get isPrimary(): boolean {
