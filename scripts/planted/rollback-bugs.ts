@@ -71,7 +71,7 @@ export const plantedRollbackBugs: readonly PlantedBug[] = [
     ...underSentinel,
     name: 'rollback: SHUTDOWN NOSAVE counts as a crash',
     file: 'topologies/replication/restart/verdict.ts',
-    text: 'isRdbOwn ? whyRdbIsChosen(end)',
+    text: 'isRdbOwn ? whyChosen(end)',
     by: 'isRdbOwn ? undefined',
   },
   {

@@ -121,7 +121,7 @@ export class DataFiles {
     if (survey.record !== undefined) this.#written = survey.isCurrent ? textOf(survey.record) : '-';
     this.#ownRdb(this.rdbPath);
     if (survey.mustRewrite) this.#write({});
-    this.#record = { ...this.#record, end: 'crash' };
+    this.#record = { ...this.#record, end: 'crash', finalAofBytes: undefined };
     return survey;
   }
 
@@ -348,9 +348,14 @@ export class DataFiles {
 
   // The record.
 
-  /** Records what concerns replication, and how the run has ended if it has. */
-  note(peers: PeerRecord | undefined, end: RunEnd = this.#record.end): void {
-    this.#write({ peers, end });
+  /** Records what concerns replication. */
+  note(peers: PeerRecord | undefined): void {
+    this.#write({ peers });
+  }
+
+  ended(end: RunEnd, peers: PeerRecord | undefined): void {
+    const isComplete = end !== 'crash' && this.#server.aof.log.state === 'on';
+    this.#write({ end, peers, finalAofBytes: isComplete ? this.#aof?.extent[2] : undefined });
   }
 
   /** After CONFIG SET dir or dbfilename, the facts about the RDB file are those of another one. */

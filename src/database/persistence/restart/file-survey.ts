@@ -58,7 +58,7 @@ export function surveyRecord(aof: AofDirectory, directory: string, rdbName: stri
   const { writtenMs, ...written } = stored;
   const stat = disk.statNow(path);
   const hasTimes = !(stat instanceof Failure) && stat.modifiedMs === writtenMs;
-  const record = applied(written, files, hasTimes);
+  const record = applied(written, files, { hasTimes, isAofEdited: isEdited(aof, written) });
   const isCurrent = hasTimes && JSON.stringify(record) === JSON.stringify(written);
   return { ...files, record, knowsAof: true, mustRewrite: !hasTimes, isCurrent };
 }
@@ -67,7 +67,7 @@ export function surveyRecord(aof: AofDirectory, directory: string, rdbName: stri
 function applied(
   written: RunRecord,
   { manifest, rdb }: Pick<Survey, 'manifest' | 'rdb'>,
-  hasTimes: boolean,
+  { hasTimes, isAofEdited }: { readonly hasTimes: boolean; readonly isAofEdited: boolean },
 ): RunRecord {
   const { before, peers } = written;
   const isUndone =
@@ -84,9 +84,16 @@ function applied(
     peers: peers && {
       ...peers,
       isRdbOwn: peers.isRdbOwn && rdbChange === 'none',
-      isAofOwn: peers.isAofOwn && aofChange === 'none',
+      isAofOwn: peers.isAofOwn && aofChange === 'none' && !isAofEdited,
     },
   };
+}
+
+function isEdited(directory: AofDirectory, { finalAofBytes, peers }: RunRecord): boolean {
+  if (finalAofBytes === undefined || peers === undefined) return false;
+  const path = directory.pathOf(manifestName(directory.logName));
+  const manifest = parseManifest(readText(directory.disk, path));
+  return 'error' in manifest || surveyAof(directory, manifest)?.extent[2] !== finalAofBytes;
 }
 
 export function manifestStamp(directory: AofDirectory): Stamp | undefined {

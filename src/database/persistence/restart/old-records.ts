@@ -75,7 +75,8 @@ function peersIn(text: string, { manifest, rdb }: Files): PeerRecord | undefined
   const [, rdbStamp, aofStamp, sentinels, replicas = 0, end = 'crash', restoredPosition] = found;
   return {
     isRdbOwn: rdbStamp === `${rdb?.fingerprint} ${rdb?.modifiedMs}`,
-    isAofOwn: aofStamp.split(' ')[2] === String(manifest?.modifiedMs ?? 'none'),
+    // Those releases could not tell whether the AOF was edited after a shutdown.
+    isAofOwn: end === 'crash' && aofStamp.split(' ')[2] === String(manifest?.modifiedMs ?? 'none'),
     sentinels: Number(sentinels),
     replicas: Number(replicas),
     end: end as RunEnd,

@@ -20,6 +20,8 @@ export interface RunRecord {
   readonly relation: Relation;
   readonly aofUse: AofUse;
   readonly end: RunEnd;
+  /** The size of the AOF at a shutdown. With any other size, someone has edited it. */
+  readonly finalAofBytes?: number | undefined;
   /** Only a server that has taken part in replication has this. */
   readonly peers?: PeerRecord | undefined;
 }

@@ -405,6 +405,19 @@ for (const hasAof of [false, true]) {
   }
 }
 
+test('an AOF that is cut after a shutdown is a restore, even without touch', () => {
+  const group = groupOf(9, 'empty', 'appendonly yes');
+  const old = group.primary;
+  const path = dumpPath(old).replace('dump.rdb', aofNames[0]);
+  const shorter = old.machine.disk.contentOf(path)?.slice();
+  send(group, old, 'SET', 'last', '1');
+  shutDown(group, old, 'SAVE');
+  put(old, path, shorter);
+  old.boot();
+  group.advance(8000);
+  assert.deepEqual(keysOf(group), [2, 2, 2]);
+});
+
 test('a crash that destroys the AOF is no restore of the snapshot', () => {
   const group = groupOf(9, 'older', 'appendonly yes');
   const old = group.primary;

@@ -41,7 +41,8 @@ export class FirstWrites {
       return;
     if (replication.history.backlog === undefined) this.early.begin();
     this.#hasOwnFile = source === 'own';
-    if (source === 'other' || (source === 'own' && lastEnd === 'saved')) return;
+    const isLogged = lastEnd === 'unsaved' && !replication.savedPosition.hasLoadedRdb;
+    if (source === 'other' || (source === 'own' && (lastEnd === 'saved' || isLogged))) return;
     this.recordDeletions();
     if (sentinels === 0) return;
     this.#awaitedReplicas = Math.max(1, replicas);

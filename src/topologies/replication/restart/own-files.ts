@@ -74,7 +74,7 @@ export class OwnFiles {
     if (this.#hasStopped) return;
     this.#hasStopped = true;
     // SHUTDOWN NOSAVE is an exception to (1), because it asks for a restore itself.
-    this.data.note(this.#update(this.#wasJudged || end === 'nosave' ? { end } : {}), end);
+    this.data.ended(end, this.#update(this.#wasJudged || end === 'nosave' ? { end } : {}));
   }
 
   /**

@@ -132,7 +132,7 @@ const sources: readonly (readonly [name: string, file: 'rdb' | 'aof' | 'none', P
   ['a touched file of 0.9.0', 'rdb', oldPeers(own090.replace('100', '90')), {}, rdbReplaced],
   ['a record of 0.4.0', 'rdb', oldPeers('rdb 9 100\naof \nsentinel 3\n'), {}, rdbReplaced],
   ['a crash with an AOF', 'aof', ours, {}, 'own'],
-  ['a shutdown with an AOF', 'aof', { ...ours, end: 'unsaved' }, {}, 'other: after a shutdown, the AOF lacks writes only if it was edited or replaced'],
+  ['a shutdown with an AOF', 'aof', { ...ours, end: 'unsaved' }, {}, 'own'],
   ['SHUTDOWN NOSAVE with an AOF', 'aof', { ...ours, end: 'nosave' }, {}, noSave],
   ['another AOF', 'aof', { ...ours, isAofOwn: false }, {}, 'other: the AOF is not the one that this server left'],
   ['an AOF without a position', 'aof', ours, { hasPosition: false }, 'other'],

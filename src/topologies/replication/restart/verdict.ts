@@ -65,8 +65,8 @@ export function judgeFiles({ manifest, rdb, record }: Omit<Survey, 'aof'>): File
   }
   const { end, isAofOwn, isRdbOwn } = peers;
   return {
-    rdb: originOf(rdb, isRdbOwn ? whyRdbIsChosen(end) : replaced('RDB file')),
-    aof: originOf(manifest, isAofOwn ? whyAofIsChosen(end) : replaced('AOF')),
+    rdb: originOf(rdb, isRdbOwn ? whyChosen(end) : replaced('RDB file')),
+    aof: originOf(manifest, isAofOwn ? whyChosen(end) : replaced('AOF')),
     lastEnd: end,
     inherited: { ...peers, restoredPosition: isRdbOwn ? peers.restoredPosition : undefined },
   };
@@ -108,15 +108,7 @@ function replaced(file: string): string {
   return `the ${file} is not the one that this server left`;
 }
 
-/** Returns why an unchanged RDB file counts as restored, if it does. */
-function whyRdbIsChosen(end: RunEnd): string | undefined {
+/** Returns why an unchanged file counts as restored, if it does. */
+function whyChosen(end: RunEnd): string | undefined {
   return end === 'nosave' ? 'this server was stopped with SHUTDOWN NOSAVE' : undefined;
-}
-
-/** The same for an AOF. Its stamp does not show whether commands were cut off its end. */
-function whyAofIsChosen(end: RunEnd): string | undefined {
-  if (end === 'saved' || end === 'unsaved') {
-    return 'after a shutdown, the AOF lacks writes only if it was edited or replaced';
-  }
-  return whyRdbIsChosen(end);
 }
