@@ -10,6 +10,7 @@ import {
   loadedFiles,
   type Manifest,
   manifestName,
+  parseManifest,
 } from '../aof/manifest.ts';
 import { changeOf, type FoundAof, type FoundRdb, type Survey } from './file-choice.ts';
 import { readOldRecords } from './old-records.ts';

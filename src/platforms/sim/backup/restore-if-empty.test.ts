@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { rewriteConfig } from '../../../database/engine/config/rewrite.ts';
 import { SimBucket } from '../bucket.ts';
 import { SimServer } from '../testing.ts';
+import { recipe, Site } from './testing.ts';
 
 const s3 = '--backup-s3-endpoint http://127.0.0.1:1 --backup-s3-access-key k';
 const access = `${s3} --backup-s3-secret-key s --backup-changes-every 1 --restore-if-empty yes`;
@@ -101,4 +102,81 @@ test('CONFIG REWRITE keeps the directives', () => {
   const saved = rewriteConfig('', node.server.config, { providers: [], isForcingAll: false });
   assert.match(saved, /^restore-from "?s3:\/\/bucket"?$/m);
   assert.match(saved, /^restore-if-empty yes$/m);
+});
+
+/** Returns a cluster primary whose RDB file has one key, and whose backup has two. */
+function shardOf(site: Site, args: string) {
+  const node = site.start(`${args} --cluster-enabled yes --save 3600 1`);
+  node.ask('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
+  site.live(4);
+  node.ask('SET', 'saved', 1);
+  node.ask('SAVE');
+  site.live(2);
+  node.ask('SET', 'later', 1);
+  site.live(4);
+  return node;
+}
+
+for (const isNamed of [true, false]) {
+  test(`a crashed cluster node restores its newer backup (backup-name: ${isNamed})`, () => {
+    const site = new Site();
+    const node = shardOf(
+      site,
+      isNamed ? recipe : '--backup-to s3://bucket --backup-changes-every 1',
+    );
+    const shard = `shard-${String(node.ask('CLUSTER', 'MYSHARDID')).slice(0, 12)}`;
+    if (!isNamed) node.args += ` --restore-from s3://bucket/${shard} --restore-if-empty yes`;
+    for (const keys of [2, 3]) {
+      // The record of its files is kept only with `restore-if-empty`.
+      if (!isNamed && keys === 2) node.shutDown();
+      node.machine.stop();
+      node.start();
+      site.live(4);
+      assert.equal(node.ask('DBSIZE'), keys, node.refusal);
+      node.ask('SET', `after-${keys}`, 1);
+      site.live(4);
+    }
+  });
+}
+
+test('a replica with later writes replaces a cluster node that has restored its backup', () => {
+  const site = new Site();
+  const old = shardOf(site, recipe);
+  const replica = site.start('--cluster-enabled yes');
+  replica.ask('CLUSTER', 'MEET', old.machine.address, 6379);
+  // A third node with a slot votes in the failover.
+  const voter = site.start('--cluster-enabled yes');
+  voter.ask('CLUSTER', 'MEET', old.machine.address, 6379);
+  site.live(3);
+  for (const node of [voter, old])
+    node.ask('CLUSTER', 'SETSLOT', 0, 'NODE', String(voter.ask('CLUSTER', 'MYID')));
+  replica.ask('CLUSTER', 'REPLICATE', String(old.ask('CLUSTER', 'MYID')));
+  site.live(4);
+  site.bucket.isUnreachable = true;
+  old.ask('SET', 'last', 1);
+  site.live(1);
+  old.machine.stop();
+  site.bucket.isUnreachable = false;
+  old.start();
+  site.live(15);
+  assert.deepEqual([old.ask('DBSIZE'), replica.ask('DBSIZE')], [3, 3]);
+});
+
+test('a copy of the directory without times still yields to the backup, until touch', () => {
+  const site = new Site();
+  const original = site.start(`${recipe} --save 3600 1`);
+  original.ask('SET', 'saved', 1);
+  original.ask('SAVE');
+  site.live(2);
+  original.ask('SET', 'later', 1);
+  site.live(4);
+  original.machine.stop();
+  site.live(1);
+  const copy = site.start(original.args, original);
+  assert.equal(copy.ask('DBSIZE'), 2);
+  copy.ask('SET', 'last', 1);
+  site.live(4);
+  copy.machine.stop();
+  copy.machine.disk.setModified('/dump.rdb', site.world.wallMs);
+  assert.equal(copy.start().ask('DBSIZE'), 2);
 });

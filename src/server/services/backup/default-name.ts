@@ -19,6 +19,11 @@ export function hostAndPort(server: ServiceHost): string {
   return `${server.platform.host.hostname}-${portOf(server)}`;
 }
 
+/** The nodes of a cluster's shard share one directory. */
+export function shardDirectory({ shardId }: { readonly shardId: string }): string {
+  return `shard-${shardId.slice(0, 12)}`;
+}
+
 export function defaultName(server: ServiceHost): string {
   const { disk, host } = server.platform;
   const current = hostAndPort(server);

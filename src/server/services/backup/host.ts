@@ -145,6 +145,7 @@ export interface RestoreHost extends ServiceHost {
     };
   };
   readonly dataFiles: { readonly outdatedRdbMs: number };
+  readonly cluster: BackupHost['cluster'];
   readonly scripting: { readonly functions: { clear(): void } };
   /** Undefined outside Raft mode. `restoring` returns an error message on failure. */
   readonly raft?:

@@ -24,7 +24,7 @@ import { pathIn } from '../../../database/persistence/rdb-file.ts';
 import { type RestorePlan, recoveryPointMs } from './catalog.ts';
 import { mergeShards } from './cluster/shard-merge.ts';
 import { type ClusterRestore, planCluster } from './cluster/shard-plan.ts';
-import { defaultName } from './default-name.ts';
+import { defaultName, shardDirectory } from './default-name.ts';
 import { decodeSettings, settingsAt } from './group-files.ts';
 import { ambiguityOf } from './history/ambiguity.ts';
 import { splitLocation } from './history/choice.ts';
@@ -120,11 +120,11 @@ function findOwnHistory(server: RestoreHost, done: Found): void {
 function ownRdbMs(server: RestoreHost): number {
   const { aof, backups, config, dataFiles, raft } = server;
   const isAutomatic = config.bool('restore-if-empty') && config.text('restore-to') === '';
-  if (!isAutomatic || raft !== undefined || !isOwnDestination(server)) return 0;
+  if (!isAutomatic || raft !== undefined) return 0;
+  if (!isOwnDestination(server) && ownShard(server) === undefined) return 0;
   const manifest = aof.log.directory.read();
   if (manifest instanceof Failure || loadedFiles(manifest).length > 0) return 0;
-  const hasPeers = config.replicaOf() !== undefined || modeOf(config).hasClusterBus;
-  if (hasPeers && !reliesOnBackup(server)) return 0;
+  if (config.replicaOf() !== undefined && !reliesOnBackup(server)) return 0;
   return backups.provenance.recordedId === undefined ? 0 : dataFiles.outdatedRdbMs;
 }
 
@@ -211,6 +211,18 @@ function isOwnDestination({ config }: RestoreHost): boolean {
   return to !== '' && [to, `${to}/${config.text('backup-name')}`].includes(from);
 }
 
+/**
+ * Returns a cluster node's directory in its destination, if `restore-from` names a shard there.
+ * After a restore, the node is another shard than the one that is named.
+ */
+function ownShard({ cluster, config }: RestoreHost): string | undefined {
+  const isShard = config
+    .text('restore-from')
+    .startsWith(`${trimmed(config.text('backup-to'))}/shard-`);
+  const isUnnamed = config.text('backup-name') === '';
+  return cluster && isShard && isUnnamed ? shardDirectory(cluster.cluster.myself) : undefined;
+}
+
 function trimmed(path: string): string {
   return path.replace(/(?<=.)\/+$/, '');
 }
@@ -221,6 +233,8 @@ function trimmed(path: string): string {
  */
 function ownBackup(server: RestoreHost): string | Failure | undefined {
   const { config } = server;
+  const shard = ownRdbMs(server) > 0 ? ownShard(server) : undefined;
+  if (shard !== undefined) return `${trimmed(config.text('backup-to'))}/${shard}`;
   if (!isOwnDestination(server)) return undefined;
   const { suffix } = splitLocation(config.text('restore-from'));
   const name = config.text('backup-name');
@@ -243,7 +257,7 @@ function startWithoutBackup(server: RestoreHost, done: Found): void {
         : names.filter(
             (name) => /^raft-[0-9a-f]{12}$|-\d+$/.test(name) && name !== defaultName(server),
           );
-    const ownName = config.text('backup-name') || defaultName(server);
+    const ownName = ownShard(server) ?? (config.text('backup-name') || defaultName(server));
     if (names instanceof Failure) refuse(done, `${destination}: ${names.message}`);
     else if (ownRdbMs(server) > 0 && names.includes(ownName)) loadOwnFiles(server, done);
     else if (ownRdbMs(server) > 0) {

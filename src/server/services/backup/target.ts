@@ -19,7 +19,7 @@ import { type Done, Failure } from '../../../common/platform/failure.ts';
 import { slotRangesText } from '../../../topologies/cluster/slot-migration/slot-ranges.ts';
 import { backupFiles } from './catalog.ts';
 import { skewMsMax } from './change-buffer.ts';
-import { defaultName, hostAndPort } from './default-name.ts';
+import { defaultName, hostAndPort, shardDirectory } from './default-name.ts';
 import { Membership, writerDigits } from './history/membership.ts';
 import { RivalWatch } from './history/rival-watch.ts';
 import type { BackupHost } from './host.ts';
@@ -359,5 +359,5 @@ export function sharedDirectory(server: BackupHost, name: string): string {
   const { cluster, replication, shard } = server;
   if (name !== '') return name + (shard?.backup.nameSuffix ?? '');
   if (server.engine.mode.isRaft) return `raft-${replication.id.slice(0, 12)}`;
-  return cluster === undefined ? '' : `shard-${cluster.cluster.myself.shardId.slice(0, 12)}`;
+  return cluster === undefined ? '' : shardDirectory(cluster.cluster.myself);
 }
