@@ -86,6 +86,15 @@ export class SimServer {
     for (const words of requests) client.send(words);
   }
 
+  /** Returns a function that tells which replies have come. Later requests use a new connection. */
+  sendAside(...requests: readonly (readonly RequestWord[])[]): () => readonly Answer[] | 'lost' {
+    const client = this.#connect();
+    this.send(...requests);
+    this.#client = undefined;
+    this.advance(50);
+    return () => (client.isLost ? 'lost' : client.replies);
+  }
+
   /** Waits for `count` replies. Returns fewer if the server exits or disconnects first. */
   answers(count: number): Answer[] {
     const client = this.#client;

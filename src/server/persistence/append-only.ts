@@ -34,7 +34,7 @@ export class ServerAof {
   #restartAtUs: number | undefined;
   /** True if the AOF was last turned on by `restart`, and not by CONFIG SET. */
   #isRestarted = false;
-  #hasProblem = false;
+  #problem: string | undefined;
 
   constructor(server: Server) {
     this.#server = server;
@@ -151,10 +151,10 @@ export class ServerAof {
     const { engine, fsyncPolicy, refusals } = this.#server;
     const { loss, state, writer } = this.log;
     const problem = loss ?? (state === 'off' ? undefined : writer.problem?.message);
-    if (problem !== undefined && !this.#hasProblem) {
+    if (problem !== undefined && problem !== this.#problem) {
       fsyncPolicy.dropReplies(engine.sessions.values());
     }
-    this.#hasProblem = problem !== undefined;
+    this.#problem = problem;
     const refusal = problem ?? (this.#isStuck ? uncreated : undefined);
     refusals.cannotAppend(refusal);
     const isPromised = this.#isRestarted || writer.syncsAlways;

@@ -1,10 +1,14 @@
 /**
  * The AOF as a policy of the commit barrier. The writer normally writes a turn's changes just
- * before the barrier opens, so output is held only if that write was postponed, or if the fsync of
- * `always` runs in the background.
+ * before the barrier opens, so output is held only if that write was postponed or has failed, or
+ * if the fsync of `always` runs in the background.
  *
  * (1) A client gets no reply while one of its own writes is not in the file.
  * (2) With `appendfsync always` or a strict writer, that also goes for the writes of other clients.
+ * (3) A write that the disk has refused has been applied, and reaches the file when the disk
+ *     recovers, so its reply waits for that. A client that was disconnected would send it again,
+ *     and get an error for a write that has taken effect. Only a strict writer cannot wait, because
+ *     it would hold the replies of all readers too.
  */
 import {
   type CommitBarrier,
@@ -29,18 +33,17 @@ export class FsyncPolicy implements CommitPolicy {
 
   holdFor(session: Session): Hold | undefined {
     const { writer } = this.#log;
-    if (!this.#awaitsWrite(session) || !writer.isOpen || writer.problem !== undefined) {
-      return undefined;
-    }
+    if (!this.#awaitsWrite(session) || !this.#canWait) return undefined;
     this.hasHolds = true;
     return new OffsetHold(writer.endAt, this.#safeAt);
   }
 
   /**
-   * Called when the buffered changes cannot be written. They have been applied and may still reach
-   * the file, so an error would be as wrong as an acknowledgement. Their clients are disconnected.
+   * Called when the buffered changes cannot be written. An error would be as wrong as an
+   * acknowledgement, so the clients that cannot wait are disconnected; see (3).
    */
   dropReplies(sessions: Iterable<Session>): void {
+    if (this.#canWait) return;
     for (const session of [...sessions]) {
       const { carrier, heldOutput, reply } = session;
       const hasOutput = reply.length + (heldOutput?.length ?? 0) > 0;
@@ -60,8 +63,11 @@ export class FsyncPolicy implements CommitPolicy {
     return endAt > safeAt && (loggedAt > safeAt || syncsAlways || isStrict);
   }
 
-  readonly #safeAt = (): number => {
-    const { writer } = this.#log;
-    return writer.isOpen && writer.problem === undefined ? writer.safeAt : Number.POSITIVE_INFINITY;
-  };
+  get #canWait(): boolean {
+    const { isOpen, isStrict, problem } = this.#log.writer;
+    return isOpen && !(isStrict && problem !== undefined);
+  }
+
+  readonly #safeAt = (): number =>
+    this.#canWait ? this.#log.writer.safeAt : Number.POSITIVE_INFINITY;
 }

@@ -221,7 +221,7 @@ test('a snapshot that began before the last write to the AOF does not win', () =
 function overfillAof(node: Node): void {
   const { disk } = node.machine;
   disk.quotaBytes = disk.usedBytes + 20_000;
-  assert.equal(node.ask('SET', 'large', 'x'.repeat(30_000)), undefined);
+  assert.deepEqual(node.sendAside(['SET', 'large', 'x'.repeat(30_000)])(), []);
   assert.match(String(node.ask('INFO', 'persistence')), /aof_last_write_status:err/);
 }
 

@@ -87,8 +87,9 @@ for (const policy of ['everysec', 'no']) {
     disk.quotaBytes = disk.usedBytes + 1000;
     let acknowledged = 0;
     for (let i = 0; i < 10; i++) {
-      server.send(...Array.from({ length: 12 }, () => ['INCR', 'n']));
-      acknowledged += server.answers(12).filter((answer) => typeof answer === 'number').length;
+      const replies = server.sendAside(...Array.from({ length: 12 }, () => ['INCR', 'n']))();
+      assert(replies !== 'lost');
+      acknowledged += replies.filter((answer) => typeof answer === 'number').length;
     }
     assert(acknowledged > 0 && Number(server.ask('GET', 'n')) > acknowledged);
     server.ask('SHUTDOWN');

@@ -126,7 +126,9 @@ test('while the disk is full, writes are refused with the reason', () => {
   assert(server.isReady());
   assert.equal(server.ask('SET', 'a', '1'), 'OK');
   disk.isFull = true;
-  assert.equal(server.ask('SET', 'a', '2'), undefined, 'the client is disconnected');
+  const held = server.sendAside(['SET', 'a', '2']);
+  server.advance(3000);
+  assert.deepEqual(held(), [], 'the client waits');
   const refusal = '-MISCONF Errors writing to the AOF file: No space left on device';
   assert.equal(server.ask('SET', 'a', '3'), refusal);
   assert.equal(server.ask('PING'), refusal);
@@ -134,6 +136,7 @@ test('while the disk is full, writes are refused with the reason', () => {
   assert.match(String(server.ask('INFO', 'persistence')), /aof_last_write_status:err/);
   disk.isFull = false;
   server.advance(500);
+  assert.deepEqual(held(), ['OK']);
   assert.equal(server.ask('SET', 'b', '3'), 'OK');
   server.machine.stop();
   server.start(on);
@@ -141,16 +144,28 @@ test('while the disk is full, writes are refused with the reason', () => {
   assert.deepEqual(server.ask('MGET', 'a', 'b'), ['2', '3']);
 });
 
+test('a reply that waits for the disk is dropped if the AOF is taken from the server', () => {
+  const server = new SimServer(11);
+  const disk = startOnDiskThatFills(server);
+  assert(server.isReady());
+  disk.isFull = true;
+  const held = server.sendAside(['SET', 'a', '1']);
+  server.machine.disk.unlink('/appendonlydir/appendonly.aof.1.incr.aof');
+  server.advance(3000);
+  assert.equal(held(), 'lost');
+});
+
 test('a log that is switched off because its disk is full refuses no writes', () => {
   const server = new SimServer(17);
   const disk = startOnDiskThatFills(server);
   assert(server.isReady());
   disk.isFull = true;
-  assert.equal(server.ask('SET', 'a', '1'), undefined);
+  const held = server.sendAside(['SET', 'a', '1']);
   assert.match(String(server.ask('SET', 'a', '2')), /^-MISCONF Errors writing to the AOF file/);
   assert.equal(server.ask('CONFIG', 'SET', 'appendonly', 'no'), 'OK');
   assert.equal(server.ask('SET', 'a', '3'), 'OK');
   server.advance(3000);
+  assert.deepEqual(held(), ['OK']);
   assert.equal(server.ask('SET', 'a', '4'), 'OK');
 });
 
@@ -208,7 +223,7 @@ test('an AOF rewritten while the disk is full contains each change once', () => 
   for (let round = 0; round < 6; round++) {
     server.ask('INCR', 'n');
     isFull = true;
-    server.ask('INCR', 'n');
+    server.sendAside(['INCR', 'n']);
     server.ask('BGREWRITEAOF');
     server.advance(300);
     isFull = false;
