@@ -37,7 +37,7 @@ test('a second server names the first and exits, until the first is killed', asy
   assert.equal(await (await Client.connect(t, third.port)).run('GET', 'a'), '1');
   third.program.signal('SIGTERM');
   await third.program.end();
-  assert.deepEqual(readdirSync(directory), ['appendonlydir']);
+  assert.deepEqual(readdirSync(directory), ['.dump.rdb.state', 'appendonlydir']);
 });
 
 test('a copy of a directory without the lock starts while the original is in use', async (t) => {

@@ -101,7 +101,7 @@ const loaded = new Map<string, number[]>();
 
 async function secondsIn(directory: string): Promise<number[]> {
   const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' }).sort();
-  const files = paths.filter((path) => path !== 'appendonlydir');
+  const files = paths.filter((path) => path !== 'appendonlydir' && !path.endsWith('.state'));
   const contents = files.map((path) => readFileSync(join(directory, path), 'latin1')).join();
   const seconds = loaded.get(contents) ?? (await load(directory));
   loaded.set(contents, seconds);

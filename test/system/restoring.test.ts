@@ -1,7 +1,4 @@
-/**
- * The manual's procedure for restoring a file, with real files. `test/emulation` repeats it with
- * the rule of NTFS that a new file inherits the creation time of the one that it replaces.
- */
+/** The manual's procedure for restoring a file, with real files. */
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, renameSync, statSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';

@@ -17,7 +17,7 @@ import { test } from 'node:test';
 import { freePort } from './ports.ts';
 import { Client, Program, scratchDirectory, startServer } from './program.ts';
 
-const debug = ['--enable-debug-command', 'yes'];
+const debug = ['--enable-debug-command', 'yes', '--appendonly', 'no'];
 
 /** Returns a field of INFO persistence. */
 async function info(client: Client, name: string): Promise<string> {

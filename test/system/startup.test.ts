@@ -206,7 +206,7 @@ test('non-ASCII names are the same on the command line, in files and in replies'
     'dbfilename été.rdb\nproc-title-template "é {port}"\n',
   );
   const files = ['--include', 'réglages.conf', '--dir', 'données'];
-  const args = [...files, '--enable-protected-configs', 'yes'];
+  const args = [...files, '--enable-protected-configs', 'yes', '--appendonly', 'no'];
   const first = await startServer(t, args, { directory });
   const client = await Client.connect(t, first.port);
   const bytes = (text: string): string => Buffer.from(text).toString('latin1');

@@ -82,7 +82,7 @@ export class DataFiles {
   #recordPath: string | undefined;
   /** The record as it is on disk. Empty if there is none. */
   #written = '';
-  /** True if another server is writing the AOF and the record. */
+  /** True if another server may be writing the AOF and the record. */
   #isAofTaken = false;
   #descendsFromAof = true;
 
@@ -354,7 +354,8 @@ export class DataFiles {
   }
 
   ended(end: RunEnd, peers: PeerRecord | undefined): void {
-    const isComplete = end !== 'crash' && this.#server.aof.log.state === 'on';
+    const { log } = this.#server.aof;
+    const isComplete = log.state === 'on' && log.isOurs() && end !== 'crash';
     this.#write({ end, peers, finalAofBytes: isComplete ? this.#aof?.extent[2] : undefined });
   }
 
@@ -372,7 +373,8 @@ export class DataFiles {
 
   /** `isDecisive` is true if the change can decide which file the next start loads. */
   #write(changes: Partial<RunRecord>, isDecisive = false): void {
-    const { config, log, platform, raft } = this.#server;
+    const { aof, config, log, platform, raft } = this.#server;
+    this.#isAofTaken ||= aof.log.loss !== undefined;
     const record = { ...this.#current, ...changes };
     this.#record = record;
     const hasAof = record.manifest !== undefined || record.relation.extent[2] > 0;

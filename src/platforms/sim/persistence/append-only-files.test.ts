@@ -41,7 +41,7 @@ for (const [name, change] of Object.entries(changes)) {
     server.ask('BGREWRITEAOF');
     server.advance(1000);
     assert.deepEqual(platform.disk.readDirectoryNow('/appendonlydir'), files);
-    assert.deepEqual(platform.disk.readDirectoryNow('/'), ['appendonlydir']);
+    assert.deepEqual(platform.disk.readDirectoryNow('/'), ['.dump.rdb.state', 'appendonlydir']);
     for (const value of ['no', 'yes']) server.ask('CONFIG', 'SET', 'appendonly', value);
     server.advance(1000);
     assert.equal(server.ask('INCR', 'balance'), 101);
