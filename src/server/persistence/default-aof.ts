@@ -18,12 +18,16 @@ import type { Server } from '../server.ts';
 
 const usualDirectory = 'appendonlydir';
 
-/** Applies (3), for every configuration. */
+/** Applies (3) for every configuration, and (2) unless it states `appendonly yes`. */
 export function findOwnFiles(server: Server): void {
-  const { config } = server;
+  const { aof, config } = server;
   if (config.text('appenddirname') !== usualDirectory) return;
   const name = [portRdbName(server), config.text('dbfilename')].find((it) => hasOwnAof(server, it));
+  const isStated = config.bool('appendonly') && config.isGiven('appendonly');
   if (name !== undefined) useName(server, name);
+  else if (!isStated && aof.log.directory.exists && isAofOfAnother(server)) {
+    useName(server, config.text('dbfilename'));
+  }
 }
 
 /** Must be called once the server listens, so that a port that is in use is reported as such. */
@@ -40,18 +44,14 @@ export function claimDefaultAof(server: Server, done: Done<undefined>): void {
   }
   const { lock } = aof.log;
   const mayMove = config.text('appenddirname') === usualDirectory;
-  const moveTo = (name: string): void => {
-    const failed = moveAside(server, name);
-    if (failed === undefined) lock.take(done);
-    else done(explained(`Can't create the data files for ${name}`, failed));
-  };
-  if (mayMove && isAofOfAnother(server)) moveTo(config.text('dbfilename'));
-  else {
-    lock.take((refusal) => {
-      if (refusal === undefined || !mayMove || lock.isHeldAtOwnAddress(refusal)) done(refusal);
-      else moveTo(portRdbName(server));
-    });
-  }
+  lock.take((refusal) => {
+    if (refusal === undefined || !mayMove || lock.isHeldAtOwnAddress(refusal)) done(refusal);
+    else {
+      const failed = moveAside(server, portRdbName(server));
+      if (failed === undefined) lock.take(done);
+      else done(explained("Can't create data files beside those of another server", failed));
+    }
+  });
 }
 
 /** See (2). */

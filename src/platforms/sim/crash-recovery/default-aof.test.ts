@@ -181,6 +181,7 @@ test('CONFIG REWRITE keeps the AOF on, although it adds save points', () => {
 test('servers with different RDB files do not share an AOF, even if they take turns', () => {
   const node = plainServer();
   const other = ['--dbfilename', 'other.rdb'];
+  assert.equal(node.restart([...other, '--save', '3600 1']), 0);
   assert.equal(node.restart(other), 0);
   node.fill(3);
   assert.deepEqual([node.restart(), node.restart(other), node.restart()], [20, 3, 20]);
