@@ -48,7 +48,7 @@ function prepare(): void {
     ['server', 'js'],
     ['cli', 'cjs'],
   ]) {
-    const path = `../../package/bin/starling-${name}.${extension}`;
+    const path = `../../dist/package/bin/starling-${name}.${extension}`;
     const script = fileURLToPath(new URL(path, import.meta.url));
     const text = `#!/bin/sh\nexec "${process.execPath}" "${script}" "$@"\n`;
     writeFileSync(join(directory, `redis-${name}`), text, { mode: 0o755 });
