@@ -42,7 +42,8 @@ the ioredis cache, the rate limiter and the page.`,
     text: `CPU time per operation on a warm server, without persistence. The mixes access a few keys
 often and most keys rarely, with values of 20 to 4,000 bytes. The cache mix sends GET, SET with a
 TTL, DEL and EXPIRE; the session mix sends GET, SET and EXPIRE; the web mix uses strings, hashes,
-lists, sets and sorted sets. The last row uses the network backend that Starling has outside Linux.`,
+lists, sets and sorted sets. The last row uses the network backend that Starling has outside
+Linux.`,
   },
   {
     id: 'applications',

@@ -25,8 +25,10 @@ const refusals = {
 type Kind = keyof typeof refusals;
 
 export function nodeCheck(kind: Kind): string {
-  return `if (parseInt(process.versions.node) < ${majorMin} && !process.versions.bun && !process.versions.deno) {
-  const message = 'Starling requires Node.js ${majorMin} or later, but this is Node.js ' + process.versions.node + '.';
+  const text = `Starling requires Node.js ${majorMin} or later, but this is Node.js `;
+  const isNode = '!process.versions.bun && !process.versions.deno';
+  return `if (parseInt(process.versions.node) < ${majorMin} && ${isNode}) {
+  const message = '${text}' + process.versions.node + '.';
   ${refusals[kind]}
 }`;
 }

@@ -113,7 +113,9 @@ const checks: Readonly<Record<string, (deployment: Deployment) => Promise<void>>
 };
 
 test('each minor version is recorded, and the latest with every kind of deployment', () => {
-  const releases = readdirSync(releasesPath).sort(new Intl.Collator('en', { numeric: true }).compare);
+  const releases = readdirSync(releasesPath).sort(
+    new Intl.Collator('en', { numeric: true }).compare,
+  );
   const minors = new Set(releases.map((name) => Number(name.split('.')[1])));
   const previous = Number(starlingVersion.split('.')[1]) - 1;
   for (let minor = 1; minor <= previous; minor++) assert.ok(minors.has(minor), `0.${minor}`);
