@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { extent, extent } from '../../../common/base/extent.conformance.ts';
+import { extent } from '../../../common/base/extent.conformance.ts';
 import { playSeed } from '../harness/topology.ts';
 import { Crowd, type CrowdMember, type CrowdOptions } from './crowd.conformance.ts';
 import {
