@@ -52,6 +52,8 @@ export function performRoleEffect(server: ReplicationHost, effect: RoleEffect<Pr
 function disconnectBlockedClients({ engine, replication }: ReplicationHost): void {
   const how = replication.handover.closesWaiting ? 'now' : 'afterReplies';
   for (const session of [...engine.sessions.values()]) {
+    // A shutdown continues in the new role, and its client waits for the outcome.
+    if (session.blocked?.command.command.name === 'shutdown') continue;
     if (engine.unblock(session, roleChanged)) session.carrier.close(how);
   }
 }

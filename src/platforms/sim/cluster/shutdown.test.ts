@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SlotJob } from '../../../topologies/cluster/slot-migration/job.ts';
+import { textOf } from '../answer.ts';
 import { startServer } from '../server.ts';
 import { SimServer } from '../testing.ts';
 import { firstShardKey, isPrimary, TestCluster } from './testing.ts';
@@ -25,6 +26,19 @@ test('on SIGTERM a primary hands over without losing a write, and restarts as a 
   cluster.until(() => primary.server !== undefined);
   assert.equal(isPrimary(primary), false);
   cluster.settle();
+});
+
+test('a successful SHUTDOWN FAILOVER closes the connection without a reply', () => {
+  const cluster = new TestCluster(1);
+  const [primary, , , replica] = cluster.members;
+  let blocked = '';
+  cluster.patientClient().ask(primary.machine.address, ['BLPOP', firstShardKey, 0], (reply) => {
+    blocked = textOf(reply);
+  });
+  cluster.advance(100);
+  assert.equal(cluster.ask(primary, 'SHUTDOWN', 'FAILOVER'), '');
+  assert.match(blocked, /^(UNBLOCKED|MOVED) /);
+  assert.deepEqual([primary.machine.isRunning, isPrimary(replica)], [false, true]);
 });
 
 test('SHUTDOWN SAFE stops a replica, and a primary with slots only with FORCE', () => {
