@@ -14,7 +14,7 @@ import { Prng } from '../../src/common/base/prng.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { until } from '../until.ts';
-import { Peer } from './peer.ts';
+import { Peer, starling } from './peer.ts';
 
 const ownPath = await shippedProgram('starling-cli');
 const kind = process.env.COMPAT_CLUSTER_NODES ?? 'redis-server';
@@ -32,18 +32,22 @@ interface Node {
   readonly peer: Peer;
 }
 
-async function nodeOf(t: TestContext, directives: readonly string[] = []): Promise<Node> {
+async function nodeOf(
+  t: TestContext,
+  directives: readonly string[] = [],
+  server = kind,
+): Promise<Node> {
   const port = await freePort();
   const args = ['--port', `${port}`, '--bind', '127.0.0.1', ...directives];
-  const peer = await Peer.start(t, kind, scratchDirectory(t), args);
+  const peer = await Peer.start(t, server, scratchDirectory(t), args);
   return { port, place: `127.0.0.1:${port}`, peer };
 }
 
-async function clusterNodes(t: TestContext, count: number): Promise<Node[]> {
+async function clusterNodes(t: TestContext, count: number, server = kind): Promise<Node[]> {
   const nodes: Node[] = [];
   for (let i = 0; i < count; i++) {
     const bus = ['--cluster-port', `${await freePort()}`, '--cluster-node-timeout', '5000'];
-    nodes.push(await nodeOf(t, ['--cluster-enabled', 'yes', ...bus]));
+    nodes.push(await nodeOf(t, ['--cluster-enabled', 'yes', ...bus], server));
   }
   return nodes;
 }
@@ -266,6 +270,26 @@ test('a reshard that is killed anywhere leaves a cluster that fix repairs', asyn
       /All nodes agree about slots configuration\.[\s\S]*All 16384 slots covered/,
     );
     assert.doesNotMatch(checked, /WARNING/);
+  }
+});
+
+test('redis-cli fixes a migration between Starling nodes, whichever has more keys', async (t) => {
+  const nodes = await clusterNodes(t, 3, starling);
+  const [source, target] = nodes;
+  await create(nodes);
+  const tags = { b: 7, f: 3 };
+  for (const [tag, movedCount] of Object.entries(tags)) {
+    const keys = Array.from({ length: 10 }, (_, i) => `{${tag}}${i}`);
+    const slot = (await source.peer.run(['CLUSTER', 'KEYSLOT', tag]))[0].slice(1, -2);
+    await source.peer.text('MSET', ...keys.flatMap((key) => [key, key]));
+    await target.peer.text('CLUSTER', 'SETSLOT', slot, 'IMPORTING', await idOf(source));
+    await source.peer.text('CLUSTER', 'SETSLOT', slot, 'MIGRATING', await idOf(target));
+    const migrate = ['MIGRATE', '127.0.0.1', `${target.port}`, '', '0', '9000', 'KEYS'];
+    await source.peer.text(...migrate, ...keys.slice(0, movedCount));
+    await succeed('redis-cli', 'fix', source.place);
+    await succeed('redis-cli', 'check', source.place);
+    const owner = movedCount > 5 ? target : source;
+    assert.deepEqual(await owner.peer.run(['EXISTS', ...keys]), [':10\r\n']);
   }
 });
 

@@ -63,13 +63,11 @@ export class Operator {
     const cluster = this.#cluster;
     const { members, myself, slotMigrations, slots } = cluster;
     if (order.to === 'stable') {
-      if (this.#wouldStrandKeys(slot)) {
-        return (
-          `ERR Can't stop importing hash slot ${slot} while I hold keys for it. Finish the ` +
-          "migration, or move the keys back to the slot's owner"
-        );
-      }
+      const wasImporting = myself.isPrimary && slots.importingFrom.has(slot);
       slots.close(slot);
+      // An error would abort `redis-cli --cluster fix`, which sends STABLE before it takes the
+      // slot.
+      if (wasImporting) this.#reopenSlot(slot);
       cluster.changed();
       cluster.openSlots.announce();
       return undefined;
@@ -95,14 +93,6 @@ export class Operator {
     cluster.changed();
     cluster.openSlots.announce();
     return undefined;
-  }
-
-  /** Clients reach the keys of another node's slot only while this node imports it. */
-  #wouldStrandKeys(slot: number): boolean {
-    const { dataState, myself, slots } = this.#cluster;
-    const owner = slots.owners[slot] ?? myself;
-    const isImporting = myself.isPrimary && owner !== myself && slots.importingFrom.has(slot);
-    return isImporting && dataState.keysInSlot(slot) > 0;
   }
 
   /** SETSLOT NODE: assigns the slot and ends its migration, if any. */
@@ -170,23 +160,25 @@ export class Operator {
    * replica can have such keys without knowing of the migration.
    */
   reopen(): void {
-    const cluster = this.#cluster;
-    const { dataState, myself, slotMigrations, slots } = cluster;
     // Skip the slots of unfinished atomic slot migrations, because the keys that those migrations
     // leave behind are deleted.
-    const halves = new Set(slotMigrations.imports.open.flatMap((job) => job.slots));
-    for (let slot = 0; slot < slotCount; slot++) {
-      const owner = slots.owners[slot];
-      const isExplained = owner === undefined || owner === myself || slots.importingFrom.has(slot);
-      if (isExplained || halves.has(slot) || dataState.keysInSlot(slot) === 0) continue;
-      cluster.log(
-        'notice',
-        `I have keys for slot ${slot}, but the slot is assigned to another node. Setting it to ` +
-          'importing state.',
-      );
-      slots.importingFrom.set(slot, owner);
-      cluster.changed();
-    }
+    const halves = new Set(this.#cluster.slotMigrations.imports.open.flatMap((job) => job.slots));
+    for (let slot = 0; slot < slotCount; slot++) if (!halves.has(slot)) this.#reopenSlot(slot);
+  }
+
+  #reopenSlot(slot: number): void {
+    const cluster = this.#cluster;
+    const { dataState, myself, slots } = cluster;
+    const owner = slots.owners[slot];
+    const isExplained = owner === undefined || owner === myself || slots.importingFrom.has(slot);
+    if (isExplained || dataState.keysInSlot(slot) === 0) return;
+    cluster.log(
+      'notice',
+      `I have keys for slot ${slot}, but the slot is assigned to another node. Setting it to ` +
+        'importing state.',
+    );
+    slots.importingFrom.set(slot, owner);
+    cluster.changed();
   }
 
   // Nodes.

@@ -38,10 +38,15 @@ test('a primary that is replaced during MIGRATE does not report the key as moved
 test('a node stops importing a slot only when it has given the keys back', () => {
   const { cluster, migrate, slot, source, target } = opened(0);
   const close = ['CLUSTER', 'SETSLOT', slot, 'STABLE'];
+  const isOpen = (): boolean => cluster.ask(target, 'CLUSTER', 'NODES').includes(`[${slot}-<-`);
   assert.equal(cluster.ask(source, ...migrate), 'OK');
-  assert.match(cluster.ask(target, ...close), /Can't stop importing/);
+  assert.equal(cluster.ask(target, ...close), 'OK');
+  assert.equal(cluster.ask(source, 'GET', firstShardKey).split(' ')[0], 'ASK');
   assert.equal(cluster.ask(source, ...close), 'OK');
+  assert.ok(isOpen());
+  assert.match(target.machine.lines.join(), /I have keys for slot/);
   assert.equal(cluster.ask(target, ...migrate.with(1, source.machine.address)), 'OK');
   assert.equal(cluster.ask(target, ...close), 'OK');
+  assert.ok(!isOpen());
   assert.equal(cluster.ask(source, 'GET', firstShardKey), 'v');
 });
