@@ -373,8 +373,8 @@ for (const [name, reason] of Object.entries(reasons)) {
 }
 
 test('every reason is crossed with the events', () => {
-  // A handover needs a cluster, and only PSYNC FAILOVER waits for a takeover. Both are pauses.
-  const others = ['handover', 'takeover'] as const;
+  // A handover needs a cluster. It is a pause.
+  const others = ['handover'] as const;
   for (const name of others) assert.deepEqual(waitKinds[name], waitKinds.pause);
   assert.deepEqual([...Object.keys(reasons), ...others].sort(), Object.keys(waitKinds).sort());
 });

@@ -31,6 +31,7 @@ import { SyncWrites } from './primary/sync-writes.ts';
 import { Waits } from './primary/waits.ts';
 import { type LinkOptions, PrimaryLink } from './replica/primary-link.ts';
 import type { PrimaryStream } from './replica/stream.ts';
+import { Takeover } from './replica/takeover.ts';
 import { FirstWrites } from './restart/first-writes.ts';
 import { OwnFiles } from './restart/own-files.ts';
 import { RollbackGuard } from './restart/rollback-guard.ts';
@@ -64,6 +65,7 @@ export class Replication {
   readonly replicas: Replicas;
   readonly waits: Waits;
   readonly handover: Handover;
+  readonly takeover: Takeover;
   readonly syncWrites: SyncWrites;
   readonly ledger: Ledger;
   readonly divergence: DivergenceState;
@@ -96,6 +98,7 @@ export class Replication {
     this.replicas = new Replicas(server, this);
     this.waits = new Waits(server, this);
     this.handover = new Handover(server, this);
+    this.takeover = new Takeover(server, this);
     this.syncWrites = new SyncWrites(server, this);
     this.ledger = new Ledger(server, this);
     this.divergence = new DivergenceState(engine.keyspace.observers);
@@ -189,7 +192,7 @@ export class Replication {
   /** Promotes a replica to primary. */
   promote(): void {
     if (this.isReplica) this.startupData.superseded();
-    this.#change(becomePrimary(this.#role));
+    this.takeover.conclude((newId) => this.#change(becomePrimary(this.#role, newId)));
   }
 
   /**
@@ -475,6 +478,7 @@ export class Replication {
     this.waits.sessionClosed(session);
     this.syncWrites.sessionClosed(session);
     this.replicas.sessionClosed(session);
+    this.takeover.sessionClosed(session);
   }
 
   /** Resets the timeouts after the wall clock has jumped. */
@@ -492,6 +496,7 @@ export class Replication {
 
   tick(): void {
     this.handover.advance();
+    this.takeover.tick();
     this.logSynced();
     this.link?.poll();
     this.replicas.foreign.tick();

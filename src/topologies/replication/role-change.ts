@@ -38,7 +38,7 @@ export function performRoleEffect(server: ReplicationHost, effect: RoleEffect<Pr
       engine.keyspace.ownKeys?.clear();
       return;
     case 'forkHistory':
-      forkHistory(server);
+      forkHistory(server, effect.newId ?? server.randomId());
       return;
     case 'applyRole':
       applyRole(server);
@@ -58,11 +58,10 @@ function disconnectBlockedClients({ engine, replication }: ReplicationHost): voi
   }
 }
 
-function forkHistory(server: ReplicationHost): void {
-  const { replication } = server;
+function forkHistory({ replication }: ReplicationHost, newId: string): void {
   const { history, ledger } = replication;
   replication.recordAncestors();
-  replication.switchId(server.randomId(), history.offset);
+  replication.switchId(newId, history.offset);
   ledger.ownSince ??= history.offset;
 }
 

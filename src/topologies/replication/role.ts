@@ -40,7 +40,7 @@ export type RoleEffect<Link> =
   /** Makes the current data set authoritative, even if a full sync has emptied it. */
   | { readonly do: 'ownData' }
   /** Continues the history under a new replication ID; see (1). */
-  | { readonly do: 'forkHistory' }
+  | { readonly do: 'forkHistory'; readonly newId?: string }
   /** Updates everything that depends only on the role, such as expiry and refused commands. */
   | { readonly do: 'applyRole' }
   /** Starts the AOF again if an unfinished full sync has stopped it. */
@@ -60,7 +60,8 @@ export function isRaftRole({ is }: Role<unknown>): boolean {
   return is === 'leader' || is === 'follower';
 }
 
-export function becomePrimary<Link>(from: Role<Link>): Transition<Link> {
+/** `newId` is the replication ID to continue with. By default, it is random. */
+export function becomePrimary<Link>(from: Role<Link>, newId?: string): Transition<Link> {
   assert(!isRaftRole(from), 'role: a Raft member does not become a primary');
   if (from.is !== 'replica') return { role: from, effects: [] };
   return {
@@ -69,7 +70,7 @@ export function becomePrimary<Link>(from: Role<Link>): Transition<Link> {
       { do: 'setReplicaOf', primary: undefined },
       { do: 'dropLink', link: from.link },
       { do: 'ownData' },
-      { do: 'forkHistory' },
+      { do: 'forkHistory', ...(newId !== undefined && { newId }) },
       { do: 'disconnectReplicas' },
       { do: 'applyRole' },
       { do: 'restartAof' },

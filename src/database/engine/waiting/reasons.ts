@@ -23,8 +23,6 @@ export const waitKinds = {
   debugger: 'pause',
   /** The command's slot is being handed over to another node. */
   handover: 'pause',
-  /** PSYNC FAILOVER is discarded if the primary has closed the connection since it sent it. */
-  takeover: 'pause',
   /** Like `pause`, but the request arrived first, and was then delayed for another reason. */
   overtaken: 'ownPause',
   /** The replicas have yet to judge this restarted primary, or its AOF does not exist yet. */

@@ -7,7 +7,6 @@ import { test } from 'node:test';
 import type { Server } from '../../../server/server.ts';
 import { BlockingClient } from '../blocking-client.ts';
 import type { Machine } from '../machine.ts';
-import { SimConnection } from '../platform/connection.ts';
 import { startServer } from '../server.ts';
 import { serverPort } from '../simulation.ts';
 import { World } from '../world.ts';
@@ -288,33 +287,81 @@ test('the primary stays a replica if the target may have taken over', () => {
   assert.equal(stateOf(primary), 'failover-in-progress');
 });
 
-test('a stalled target does not take over after the failover has been aborted', () => {
+/** Runs a failover until the primary has sent PSYNC FAILOVER. */
+function askedToTakeOver(): Pair {
   const pair = new Pair();
+  const { client, server } = pair.primary;
+  client.ask('SET', 'k', 'old');
+  client.ask('FAILOVER');
+  pair.until(() => server.replication.link?.hasSentPsync === true);
+  return pair;
+}
+
+/** Runs on until the primary has accepted the target's reply, and loses its confirmation. */
+function unconfirmed(): Pair {
+  const pair = askedToTakeOver();
   const { primary, replica } = pair;
-  primary.client.ask('FAILOVER');
-  pair.until(() => primary.server.replication.link?.hasSentPsync === true);
-  replica.machine.pause();
-  pair.advance(1);
-  assert.equal(primary.client.ask('FAILOVER', 'ABORT'), 'OK');
-  assert.equal(primary.client.ask('SET', 'k', 'v'), 'OK');
-  pair.advance(1);
-  replica.machine.resume();
-  pair.advance(3);
-  assert.equal(replica.server.replication.isReplica, true);
-  assert.equal(replica.client.ask('GET', 'k'), 'v');
+  pair.until(() => replica.machine.lines.some((line) => line.includes('Failover request')));
+  pair.world.wire.cut(primary.machine, replica.machine);
+  pair.until(() => stateOf(primary) === 'no-failover');
+  return pair;
+}
+
+function assertSwapped(pair: Pair): void {
+  const { primary, replica } = pair;
+  pair.until(() => !replica.server.replication.isReplica);
+  assert.equal(replica.client.ask('SET', 'k', 'new'), 'OK');
+  pair.until(() => primary.client.ask('GET', 'k') === 'new');
+  assert.equal(replica.server.engine.stats.fullSyncs, 0);
+}
+
+test('a failover takes one partial resync, and the target leads when it has ended', () => {
+  const pair = askedToTakeOver();
+  pair.until(() => stateOf(pair.primary) === 'no-failover');
+  pair.advance(0.01);
+  assert.equal(pair.replica.server.replication.isReplica, false);
+  assertSwapped(pair);
+  assert.equal(pair.replica.server.engine.stats.partialSyncs, 1);
 });
 
-test('PSYNC FAILOVER from a sender that has closed its connection leaves no job behind', () => {
-  const pair = new Pair();
-  const { server } = pair.replica;
-  const sender = pair.connect(pair.replica);
-  sender.send(['PSYNC', server.replication.id, '1', 'FAILOVER']);
-  assert(sender.connection instanceof SimConnection);
-  sender.connection.halfClose();
-  pair.advance(0.1);
-  assert.equal(server.replication.isReplica, true);
-  assert.equal(server.engine.runQueue.isEmpty, true);
+for (const [how, words] of [
+  ['the old primary reconnects', ['CLIENT', 'KILL', 'TYPE', 'normal']],
+  ['it is promoted', ['REPLICAOF', 'NO', 'ONE']],
+] as const) {
+  test(`a target whose confirmation is lost takes over when ${how}`, () => {
+    const pair = unconfirmed();
+    assert.equal(pair.replica.server.replication.isReplica, true);
+    pair.replica.client.ask(...words);
+    pair.world.wire.healAll();
+    assertSwapped(pair);
+  });
+}
+
+test('a target that gets no confirmation takes over when it learns its new ID again', (t) => {
+  const pair = askedToTakeOver();
+  t.mock.method(pair.primary.server.replication.link ?? assert.fail(), 'acknowledge', () => {});
+  assertSwapped(pair);
 });
+
+for (const isCloseLate of [false, true]) {
+  const when = isCloseLate ? 'long before' : 'together with';
+  test(`a target that reads an aborted request ${when} the close does not take over`, () => {
+    const pair = askedToTakeOver();
+    const { primary, replica } = pair;
+    replica.machine.pause();
+    pair.advance(1);
+    if (isCloseLate) pair.world.wire.cut(primary.machine, replica.machine);
+    assert.equal(primary.client.ask('FAILOVER', 'ABORT'), 'OK');
+    assert.equal(primary.client.ask('SET', 'k', 'v'), 'OK');
+    pair.advance(1);
+    replica.machine.resume();
+    pair.advance(3);
+    pair.world.wire.healAll();
+    pair.advance(3);
+    assert.equal(replica.server.replication.isReplica, true);
+    assert.equal(replica.client.ask('GET', 'k'), 'v');
+  });
+}
 
 test('a write blocked by a failover is refused if it succeeds, and runs if it is aborted', () => {
   for (const isAborted of [true, false]) {

@@ -2,7 +2,6 @@
 import { parseInt64 } from '../../../common/base/number.ts';
 import type { Args } from '../../../database/engine/args.ts';
 import { isSentinel } from '../../../database/engine/clients/sentinel-client.ts';
-import type { Command } from '../../../database/engine/command.ts';
 import { type CommandDefinition, family } from '../../../database/engine/command.ts';
 import type { Context } from '../../../database/engine/context.ts';
 import { fail, replyErrors } from '../../../database/engine/reply-error.ts';
@@ -11,6 +10,7 @@ import { type GroupSource, groupReplicaOfRefusal } from '../group-source.ts';
 import { idLength } from '../history.ts';
 import type { FailoverPlan, FailoverTarget } from '../primary/failover.ts';
 import { type Preferences, readPreferences } from '../primary/preferences.ts';
+import type { Takeover } from '../replica/takeover.ts';
 import { type RollbackState, semiSyncMark } from '../restart/rollback.ts';
 import { replicationRows } from './rows.ts';
 
@@ -57,15 +57,11 @@ export interface ReplicationMachine {
   abortFailover(): boolean;
   readonly isFailingOver: boolean;
   /**
-   * A primary that aborts its failover closes the connection. Makes a new PSYNC FAILOVER wait until
-   * such a close would have been read, and returns false once it has waited.
+   * Returns an error reply if we refuse PSYNC FAILOVER, with which our primary asks us to take
+   * over. `id` is the replication ID in the request.
    */
-  delaysTakeover(session: Session, command: Command): boolean;
-  /**
-   * Handles PSYNC FAILOVER, with which our primary asks us to take over. `id` is the replication ID
-   * in the request. Returns an error reply if we refuse.
-   */
-  takeOver(session: Session, id: string): string | undefined;
+  takeoverRefusal(id: string): string | undefined;
+  readonly takeover: Pick<Takeover, 'acknowledged' | 'requested' | 'syncRequested'>;
   /** Returns an error reply if replicas cannot sync with this server at present. */
   syncRefusal(): string | undefined;
   /** Returns true if a partial resync of stream `id` from `offset` (1-based) is possible. */
@@ -222,16 +218,16 @@ function groupReplicaOf(ctx: Context, source: GroupSource | undefined): void {
 }
 
 /** PSYNC replicationid offset [FAILOVER] */
-function psync({ args, command, session }: Context, machine: ReplicationMachine): void {
+function psync({ args, session }: Context, machine: ReplicationMachine): void {
   if (session.isReplica) return;
-  if (args.count > 3 && args.is(3, 'failover')) {
-    if (machine.delaysTakeover(session, command)) return;
-    const refusal = machine.takeOver(session, args.text(1));
-    if (refusal !== undefined) fail(refusal);
-  }
   // Truncate to one character more than a valid ID, so that an overlong ID still fails to match.
   const id = args.text(1).slice(0, idLength + 1);
   const offset = parseInt64(args.bytes, args.start(2), args.end(2));
+  if (args.count > 3 && args.is(3, 'failover')) {
+    const refusal = machine.takeoverRefusal(args.text(1));
+    if (refusal !== undefined) fail(refusal);
+    if (machine.takeover.requested(session, Number(offset))) return;
+  } else machine.takeover.syncRequested(session, id);
   // A partial resync is allowed while earlier replies are still unsent, but a full sync is not.
   const goesOn = offset !== undefined && machine.canPartialResync(id, Number(offset));
   refuseSync(machine, session, !goesOn && hasOutput(session));
@@ -312,6 +308,7 @@ function expectNodeId(args: Args, at: number, { nodeId }: ReplicationMachine): v
 
 /** Handles REPLCONF ACK. An invalid offset is silently ignored, because ACK never gets a reply. */
 function acknowledged({ args, session }: Context, at: number, machine: ReplicationMachine): void {
+  if (!session.isReplica) machine.takeover.acknowledged(session);
   if (!session.isReplica) return;
   const offset = Number(args.text(at + 1));
   if (!Number.isSafeInteger(offset)) return;

@@ -1,19 +1,16 @@
 /** The server operations behind the replication commands, such as REPLICAOF, PSYNC and WAIT. */
 import { asciiLower } from '../../../common/base/ascii.ts';
 import { isSentinel } from '../../../database/engine/clients/sentinel-client.ts';
-import type { Command } from '../../../database/engine/command.ts';
 import type { Session } from '../../../database/engine/session.ts';
 import type { GroupSource } from '../group-source.ts';
 import { isSameId } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { FailoverPlan } from '../primary/failover.ts';
 import type { Preferences } from '../primary/preferences.ts';
+import type { Takeover } from '../replica/takeover.ts';
 import type { Replication } from '../replication.ts';
 import type { RollbackState } from '../restart/rollback.ts';
 import type { DiskRequirement, ReplicationMachine, RoleReply } from './commands.ts';
-
-/** Long enough for an I/O thread to report a close that has already arrived. */
-const takeoverDelayMs = 10;
 
 export class ServerReplication implements ReplicationMachine {
   readonly #server: () => ReplicationHost;
@@ -103,30 +100,18 @@ export class ServerReplication implements ReplicationMachine {
     return !this.#replication.handover.failover.isIdle;
   }
 
-  delaysTakeover(session: Session, command: Command): boolean {
-    const server = this.#server();
-    const { waits } = server.engine;
-    const { clock } = server.platform;
-    if (!this.isReplica || waits.resuming?.reason === 'takeover') return false;
-    const wait = waits.begin(session, command, 'takeover');
-    const resume = (): void => server.event(() => waits.retryOne(wait));
-    // After a stall, timers run before the sockets are read.
-    clock.after(takeoverDelayMs, () => clock.soon(resume));
-    return true;
-  }
-
-  takeOver(session: Session, id: string): string | undefined {
-    const { engine, log } = this.#server();
-    log.write('notice', `Failover request received for replid ${id}.`, 'failover');
+  takeoverRefusal(id: string): string | undefined {
+    this.#server().log.write('notice', `Failover request received for replid ${id}.`, 'failover');
     if (!this.isReplica) return "ERR PSYNC FAILOVER can't be sent to a master.";
     if (!isSameId(id, this.#replication.history.id)) {
       return 'ERR PSYNC FAILOVER replid must match my replid.';
     }
     if (!this.#replication.isPromotable) return "ERR This replica does not have its master's data.";
-    this.#replication.promote();
-    const asker = engine.describe(session);
-    log.write('notice', `MASTER MODE enabled (failover request from '${asker}')`, 'failover');
     return undefined;
+  }
+
+  get takeover(): Takeover {
+    return this.#replication.takeover;
   }
 
   promote(session: Session): void {

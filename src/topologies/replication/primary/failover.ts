@@ -15,6 +15,7 @@
  *     have become a primary.
  */
 import { asciiLower } from '../../../common/base/ascii.ts';
+import { assert } from '../../../common/base/assert.ts';
 
 export interface FailoverTarget {
   readonly host: string;
@@ -98,6 +99,7 @@ export class Failover {
   }
 
   begin(plan: FailoverPlan, nowMs: number): void {
+    assert(this.isIdle, 'failover: one failover runs at a time');
     const untilMs = plan.timeoutMs === 0 ? Number.POSITIVE_INFINITY : nowMs + plan.timeoutMs;
     this.#state = { is: 'checking', plan, untilMs };
   }
@@ -149,6 +151,7 @@ export class Failover {
   }
 
   #handOver({ plan, untilMs }: Attempt, target: FailoverTarget, log: string): FailoverStep {
+    assert(this.isWaiting, 'failover: writes are paused before the handover');
     this.#state = { is: 'handingOver', plan, untilMs, target };
     return { do: 'follow', target, log };
   }

@@ -4,6 +4,7 @@
  * whether this server remains a replica or becomes the primary again.
  */
 
+import { assert } from '../../../common/base/assert.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
 import { Failover, type FailoverPlan, isSame, nameOf } from './failover.ts';
@@ -116,6 +117,7 @@ export class Handover {
       engine.beginPause('failover', 'write', Number.MAX_SAFE_INTEGER);
       this.#replication.askForAcks();
     } else if (step?.do === 'follow') {
+      assert(engine.pause.isActiveFor('failover', nowMs), 'failover: the pause lasts until its end');
       this.#log(step.log);
       this.#replication.replicateFrom(step.target.host, step.target.port, 'failover');
     }
@@ -150,6 +152,7 @@ export class Handover {
    */
   answered(answer: 'accepted' | 'refused' | 'leads'): void {
     if (!this.failover.isHandingOver) return;
+    assert(this.#replication.isReplica, 'failover: the primary steps down before it asks');
     if (answer === 'accepted' || (answer === 'leads' && this.#isForSentinel)) this.#end();
     else this.#fail('Failover target rejected psync request');
   }

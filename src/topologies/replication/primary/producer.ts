@@ -19,7 +19,7 @@ import { semiSyncMark } from '../restart/rollback.ts';
 import { producesStream } from '../role.ts';
 
 const ping = encodeRequest(['PING']);
-const getAck = encodeRequest(['REPLCONF', 'GETACK', '*']);
+export const getAck = encodeRequest(['REPLCONF', 'GETACK', '*']);
 const semiSyncGetAck = encodeRequest(['REPLCONF', 'GETACK', semiSyncMark]);
 const secondMs = 1000;
 

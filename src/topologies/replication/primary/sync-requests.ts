@@ -1,4 +1,5 @@
 /** Answers SYNC and PSYNC: chooses a partial or a full resync, and records the reason. */
+import { assert } from '../../../common/base/assert.ts';
 import type { LogTopic } from '../../../database/engine/engine.ts';
 import type { Session } from '../../../database/engine/session.ts';
 import type { ReplicationHost } from '../host.ts';
@@ -21,6 +22,8 @@ interface PsyncRequest {
   readonly id: string;
   /** The first byte that the replica needs, counted from 1. */
   readonly offset: number;
+  /** True if +CONTINUE has already been sent, in reply to PSYNC FAILOVER. */
+  readonly isAccepted?: boolean;
 }
 
 export class SyncRequests {
@@ -47,6 +50,7 @@ export class SyncRequests {
     this.#replication.replicas.foreign.ask(replica);
     if (wanted === undefined) this.#record(replica, { id: '', offset: -1 }, 'oldProtocol');
     else if (this.#tryPartialResync(replica, wanted)) return;
+    assert(wanted?.isAccepted !== true, 'sync: an accepted PSYNC needs no full sync');
     this.#server.engine.stats.fullSyncs++;
     this.#replication.replicas.add(replica);
     this.#replication.producer.ensureBacklog();
@@ -121,7 +125,8 @@ export class SyncRequests {
     replica.offset = wanted.offset - 1;
     replica.state = 'online';
     replica.isLoaded = true;
-    session.reply.simple(replica.preferences.takesNewId ? `CONTINUE ${history.id}` : 'CONTINUE');
+    const reply = replica.preferences.takesNewId ? `CONTINUE ${history.id}` : 'CONTINUE';
+    if (wanted.isAccepted !== true) session.reply.simple(reply);
     replica.connection.wake();
     this.#log(
       'notice',
