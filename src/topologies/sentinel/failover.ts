@@ -30,7 +30,9 @@ import { hasFenceExpired, isSemiSync, keepFence, waitsBehindFence } from './fenc
 import { askUsers, warnIfUnfit } from './fitness.ts';
 import {
   beginHandover,
+  endInTime,
   freshInfoMsMax,
+  giveUpSuccessor,
   type HandoverStep,
   handoverRequest,
   seekHandover,
@@ -181,8 +183,15 @@ export function advanceFailover(state: State, primary: Primary): void {
   assert(!state.isTilted, 'sentinel: no action is taken in TILT mode');
   const mayFence = beforePromotion.has(primary.failover);
   assert(primary.fence === undefined || mayFence, 'sentinel: a fence ends with the promotion');
+  assert(
+    primary.handover === 'none' || primary.isForced,
+    'sentinel: only an operator starts a handover',
+  );
   if (primary.failover === 'wait_start') waitForStart(state, primary);
   if (abortIfSuperseded(state, primary) || abortIfFenceExpired(state, primary)) return;
+  if (primary.handover !== 'none' && beforePromotion.has(primary.failover)) {
+    perform(state, primary, endInTime(state, primary) ?? { do: 'wait' });
+  }
   if (primary.fence !== undefined) keepFence(state, primary);
   if (primary.pause !== undefined) keepPaused(state, primary);
   if (primary.failover === 'select_slave') selectReplica(state, primary);
@@ -398,8 +407,7 @@ function perform(state: State, primary: Primary, step: HandoverStep): void {
       state.ask(primary, 'none', 'FAILOVER', 'ABORT');
       primary.handover = 'cancelled';
       primary.promisedMs = state.nowMs;
-      // The replica may have promoted itself although the primary accepts writes again.
-      primary.promoted = undefined;
+      giveUpSuccessor(primary);
       enter(state, primary, 'select_slave');
       return;
     case 'skipHandover':
@@ -459,6 +467,9 @@ function waitForPromotion(state: State, primary: Primary): void {
 export function promotionSeen(state: State, primary: Primary, replica: Replica): void {
   const isAwaited = primary.failover === 'wait_promotion' && replica.isPromoted;
   assert(isAwaited, 'sentinel: only the selected replica completes a promotion');
+  const isSealed = primary.handover !== 'paused' || primary.pause !== undefined;
+  assert(isSealed, 'sentinel: a paused primary stays paused until the promotion');
+  assert(primary.handover !== 'cancelled', 'sentinel: a cancelled successor is not announced');
   if (abortIfSuperseded(state, primary) || abortIfFenceExpired(state, primary)) return;
   primary.fence = undefined;
   // Planned failovers need no votes, so the previous failover may have used the same epoch.
@@ -558,12 +569,13 @@ function switchPrimary(state: State, primary: Primary): void {
 }
 
 function abortIfTimedOut(state: State, primary: Primary, limitMs: number): void {
-  // A promotion that is refused or lost must not keep the writes paused.
-  if (state.nowMs - primary.failoverStateMs > promotionPauseMsMax) endPause(state, primary);
+  // A promotion that is refused or lost must not keep the writes paused. Once they have resumed,
+  // the replica lacks some, so its promotion must not count any more.
+  const waitMsMax = primary.pause === undefined ? limitMs : Math.min(limitMs, promotionPauseMsMax);
   // While the replicas are fenced, no write is acknowledged, so give up at once if the selected
   // replica is down.
   const isInVain = primary.fence !== undefined && primary.promoted?.isDown === true;
-  if (!isInVain && state.nowMs - primary.failoverStateMs <= limitMs) return;
+  if (!isInVain && state.nowMs - primary.failoverStateMs <= waitMsMax) return;
   state.event('warning', '-failover-abort-slave-timeout', primary);
   abortFailover(state, primary);
   if (isInVain) primary.failoverStartMs = 0;
@@ -578,9 +590,9 @@ function abortFailover(state: State, primary: Primary): void {
   if (primary.handover === 'asked') closeChannel(state, primary.contact, 'commands');
   // No other Sentinel is working on a forced failover, so the next attempt need not wait.
   if (primary.isForced) primary.failoverStartMs = 0;
+  giveUpSuccessor(primary);
   primary.isForced = false;
   primary.handover = 'none';
-  primary.promoted = undefined;
   primary.fence = undefined;
   enter(state, primary, 'none');
 }

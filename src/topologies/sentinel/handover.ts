@@ -19,20 +19,24 @@
  * (3) If another failover is already in progress on the primary, this Sentinel adopts the result of
  *     that failover.
  * (4) During a promised handover, a silent replica may have become a primary. Like any primary, it
- *     is given up only once it is marked as down or refuses connections.
+ *     is given up only once it is marked as down or refuses connections, or by (6). A Starling
+ *     replica can then no longer take over. Any other can, but we never announce it, and demote it.
  * (5) FAILOVER ABORT can arrive after the handover has completed. The handover is therefore
  *     `cancelled` until the primary has reported which role it has, or is marked as down.
+ * (6) A handover ends within `failover-timeout`, however long the servers are silent.
  */
 import { chooseReplica, isCandidate } from './choose-replica.ts';
 import { askInfoNow } from './health.ts';
 import { readInfo } from './info-text.ts';
 import type { State } from './state.ts';
 import { reportedPrimary, swappedPrimary } from './successor.ts';
-import type { Primary, Replica } from './watched.ts';
+import { type Primary, type Replica, takesCommands } from './watched.ts';
 import { followsStream, hasCaughtUp } from './write-pause.ts';
 
-/** A server that has not answered for this long is busy or hung. */
-const silenceMsMax = 750;
+/** A server that has not answered for this long, plus its round trip, is busy or hung. */
+const silenceMsMin = 750;
+/** Keeps the tolerated silence shorter than a pause that is not renewed (write-pause.ts). */
+const roundTripMsMax = 1500;
 /** Polling interval during a handover. */
 const askMs = 100;
 /** How long to wait for fresh INFO replies before selecting a replica. */
@@ -49,7 +53,7 @@ export type HandoverStep =
   | { readonly do: 'failed'; readonly reason: string }
   /** Pause the primary until this replica has caught up. */
   | { readonly do: 'pause'; readonly successor: Replica }
-  /** The replica has caught up with the paused primary. */
+  /** The replica has all writes, and the primary accepts no more. */
   | { readonly do: 'promote'; readonly successor: Replica }
   /** Ask the primary to hand over to this replica. */
   | { readonly do: 'ask'; readonly successor: Replica }
@@ -66,6 +70,10 @@ export type HandoverStep =
 
 const wait: HandoverStep = { do: 'wait' };
 
+function silenceMsMax({ contact }: Primary | Replica): number {
+  return silenceMsMin + Math.min(contact.roundTripMs, roundTripMsMax);
+}
+
 /** Returns the time limit for the selected replica to catch up with the primary. */
 export function handoverMsMax({ periods }: State, { failoverTimeoutMs }: Primary): number {
   return Math.min(failoverTimeoutMs, periods.electionTimeoutMs);
@@ -73,7 +81,7 @@ export function handoverMsMax({ periods }: State, { failoverTimeoutMs }: Primary
 
 /** Returns how long we keep retrying if the primary refuses the handover. */
 function timeoutMs(state: State, primary: Primary): number {
-  return Math.min(Math.max(primary.downAfterMs, silenceMsMax), handoverMsMax(state, primary));
+  return Math.min(Math.max(primary.downAfterMs, silenceMsMin), handoverMsMax(state, primary));
 }
 
 /** At the start of a failover, decides whether to attempt a handover. */
@@ -87,6 +95,43 @@ export function beginHandover(state: State, primary: Primary): void {
   else primary.contact.triedMs = 0;
 }
 
+/** Returns the step that (6) calls for, if any. */
+export function endInTime(state: State, primary: Primary): HandoverStep | undefined {
+  if (leftMs(state, primary) <= 0) return { do: 'abort', reason: 'timeout' };
+  if (primary.handover !== 'promised' || !isEnding(state, primary)) return undefined;
+  return reportedPrimary(state, primary) === undefined ? { do: 'cancel' } : undefined;
+}
+
+function leftMs({ nowMs }: State, { attemptSinceMs, failoverTimeoutMs }: Primary): number {
+  return attemptSinceMs + failoverTimeoutMs - nowMs;
+}
+
+/** Returns true if there is only time to learn an outcome, and not to begin another step. */
+function isEnding(state: State, primary: Primary): boolean {
+  return leftMs(state, primary) <= Math.min(silenceMsMax(primary), primary.failoverTimeoutMs / 2);
+}
+
+/**
+ * Applies (4) to a handover that another Sentinel began, or we did before a restart. The primary
+ * takes no writes until its successor answers, and has no time limit of its own.
+ */
+export function abortOrphanedHandover(state: State, primary: Primary): void {
+  const { downAfterMs, info = '', isFailingOver, replicas, role, roleSinceMs } = primary;
+  if (isFailingOver || role !== 'slave' || state.nowMs - roleSinceMs <= downAfterMs) return;
+  const isCurrent = state.nowMs - primary.infoMs <= askMs;
+  if (!isCurrent || state.nowMs - primary.promisedMs <= downAfterMs) return;
+  const { primaryHost = '', primaryPort = 0, ...report } = readInfo(info);
+  const successor = [...replicas.values()].find(({ address }) =>
+    state.isAt(address, primaryHost, primaryPort),
+  );
+  if (!report.isFailingOver || successor?.isDown !== true || !takesCommands(primary)) return;
+  successor.mayTakeOverLate = true;
+  state.event('warning', '-failover-abort-slave-timeout', primary);
+  state.ask(primary, 'none', 'FAILOVER', 'ABORT');
+  askInfoNow(state, primary);
+  primary.promisedMs = state.nowMs;
+}
+
 /** Returns the next step if the primary has not yet been asked to hand over, or has refused. */
 export function seekHandover(state: State, primary: Primary): HandoverStep {
   askAgain(state, primary);
@@ -96,7 +141,7 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
   if (!hasAnswered(primary)) return wait;
   const hasFailed = refusal !== '' && !refusedForNow.test(refusal);
   const sinceMs = state.nowMs - Math.max(hasFailed ? refusedMs : attemptSinceMs, silentMs);
-  const isLate = sinceMs > timeoutMs(state, primary);
+  const isLate = sinceMs > timeoutMs(state, primary) || isEnding(state, primary);
   const report = readInfo(primary.info ?? '');
   if (report.isFailingOver) return isLate ? { do: 'abort', reason: 'other-failover' } : wait;
   if (report.role === 'slave') {
@@ -111,6 +156,7 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
     chooseReplica(state, primary, (_, one) => suits(one) && hasReported(one)) ??
     chooseReplica(state, primary, (_, one) => suits(one));
   if (successor !== undefined) {
+    if (isEnding(state, primary)) return { do: 'abort', reason: 'timeout' };
     if (!pauses) return { do: 'ask', successor };
     // Unlike a pause, the fence of an ordinary failover keeps confirmed writes even if we hang.
     if (primary.standing !== undefined) return { do: 'skipHandover', reason: refusal };
@@ -158,7 +204,9 @@ function hasReported({ infoMs, primary }: Replica): boolean {
 /** Returns the next step while `successor` catches up with the paused primary. */
 export function watchCatchUp(state: State, primary: Primary, successor: Replica): HandoverStep {
   const isLate = state.nowMs - primary.failoverStateMs > handoverMsMax(state, primary);
-  if (isLate || successor.isDown) return { do: 'abort', reason: 'slave-timeout' };
+  if (isLate || isEnding(state, primary) || successor.isDown) {
+    return { do: 'abort', reason: 'slave-timeout' };
+  }
   const silence = silenceOf(state, primary);
   // The pause may expire before a busy primary has read its renewal.
   if (silence !== undefined) return silence === wait ? { do: 'reselect' } : silence;
@@ -181,7 +229,8 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
   if (primary.handover !== 'promised' || promoted === undefined) return wait;
   const { failoverStateMs } = primary;
   const heardMs = Math.max(promoted.infoMs, failoverStateMs, state.resumedMs);
-  const isSilent = promoted.infoMs < promoted.infoAskedMs && state.nowMs - heardMs > silenceMsMax;
+  const isSilent =
+    promoted.infoMs < promoted.infoAskedMs && state.nowMs - heardMs > silenceMsMax(promoted);
   if (isSilent && isFresh(primary) && silentLeader(state, primary) === promoted) {
     return { do: 'join', leader: promoted, hangs: true };
   }
@@ -192,10 +241,31 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
   // See (4).
   if (isSilent ? promoted.isDown || promoted.contact.isRefused : isLate) return { do: 'cancel' };
   if (!isFresh(primary)) return wait;
+  if (!isSilent && awaitsConfirmation(state, promoted))
+    return { do: 'promote', successor: promoted };
   const { failoverError, isFailingOver, role } = readInfo(primary.info ?? '');
   if (failoverError !== undefined) return { do: 'failed', reason: failoverError };
   const hasAborted = role === 'master' && !isFailingOver;
   return hasAborted ? { do: 'abort', reason: 'slave-timeout' } : wait;
+}
+
+/**
+ * Returns true if the primary has stepped down, but its confirmation has not reached the successor
+ * (`replication/replica/takeover.ts`). Each server then replicates from the other.
+ */
+function awaitsConfirmation(state: State, successor: Replica): boolean {
+  const { primary, primaryHost, primaryPort, role } = successor;
+  const isLate = state.nowMs - primary.failoverStateMs > silenceMsMax(successor);
+  const follows = role === 'slave' && state.isAt(primary.address, primaryHost, primaryPort);
+  return isLate && follows && reportedPrimary(state, primary) === successor;
+}
+
+/** Deselects the replica. If it was asked to take over, it may still do so; see (4). */
+export function giveUpSuccessor(primary: Primary): void {
+  const { failover, handover, promoted } = primary;
+  const wasAsked = failover === 'wait_promotion' && handover !== 'none';
+  if (wasAsked && promoted !== undefined) promoted.mayTakeOverLate = true;
+  primary.promoted = undefined;
 }
 
 /** Records the reply to FAILOVER. `watchHandover` acts on the reply when it is next called. */
@@ -233,27 +303,30 @@ export function handoverRequest(
   );
   const { host, port } = listed ?? { host: state.shown(address), port: address.port };
   const words = ['FAILOVER', 'TO', host, port, 'TIMEOUT', handoverMsMax(state, primary)];
-  return [...words, 'BEFORE', Math.ceil(state.nowMs + primary.clockAheadMs + silenceMsMax)];
+  // The primary's clock was read half a round trip before we saw it, and this request takes the
+  // other half.
+  const leadMs = Math.min(silenceMsMax(primary), Math.max(primary.downAfterMs, silenceMsMin));
+  return [...words, 'BEFORE', Math.ceil(state.nowMs + primary.clockAheadMs + leadMs)];
 }
 
 /**
  * Returns the replica to which the primary has handed over its role, if that replica has been
- * silent since the handover. We can be sure that the replica was promoted, because a primary steps
- * down only after the promotion. If the replica is hung, a later failover replaces it like any
+ * silent since the handover. The primary has stepped down for good, because the replica agreed to
+ * take over. If the replica is hung, a later failover replaces it like any
  * other primary.
  */
 function silentLeader(state: State, primary: Primary): Replica | undefined {
   const leader = reportedPrimary(state, primary);
   if (leader === undefined || leader.infoMs >= leader.infoAskedMs) return undefined;
   const heardMs = Math.max(leader.infoMs, primary.attemptSinceMs, primary.promisedMs);
-  return state.nowMs - heardMs > silenceMsMax ? leader : undefined;
+  return state.nowMs - heardMs > silenceMsMax(leader) ? leader : undefined;
 }
 
 /** Returns the next step if the primary does not answer; see (2). */
 function silenceOf({ nowMs, resumedMs }: State, primary: Primary): HandoverStep | undefined {
   if (primary.isDown) return { do: 'skipHandover', reason: 'it is marked as down' };
   const heardMs = Math.max(primary.attemptSinceMs, primary.promisedMs, primary.infoMs, resumedMs);
-  if (nowMs - heardMs <= silenceMsMax) return undefined;
+  if (nowMs - heardMs <= silenceMsMax(primary)) return undefined;
   if (primary.contact.isRefused) return { do: 'skipHandover', reason: 'it refuses connections' };
   primary.silentMs = nowMs;
   return wait;

@@ -9,7 +9,7 @@ import { helloChannel, sendHello } from './hello.ts';
 import { closeChannel, removeIfDuplicate } from './members.ts';
 import type { State } from './state.ts';
 import { hasStaleRole, swappedPrimary } from './successor.ts';
-import type { AnyWatched, Channel, Primary, Replica } from './watched.ts';
+import type { AnyWatched, Channel, Contact, Primary, Replica } from './watched.ts';
 import { belongsToRaftGroup, isDisconnected } from './watched.ts';
 
 /** No periodic requests are sent to an instance that has this many unanswered requests. */
@@ -113,12 +113,20 @@ function askInfo(state: State, about: Primary | Replica): void {
       ? primary.isObjectivelyDown ||
         primary.isFailingOver ||
         about.linkDownMs !== 0 ||
+        about.mayTakeOverLate ||
         mayReportRollback(state, about)
-      : (isNew && about.replicas.size === 0) || about.role === 'slave';
+      : (isNew && about.replicas.size === 0) || about.role === 'slave' || losesReplica(state, about);
   const periodMs = isWatchedClosely ? Math.min(fastInfoPeriodMs, periods.infoMs) : periods.infoMs;
   if (infoMs !== 0 && nowMs - infoMs <= periodMs) return;
   // Do not query an unresponsive server on every tick.
   if (nowMs - infoAskedMs > Math.min(fastInfoPeriodMs, periodMs)) askInfoNow(state, about);
+}
+
+/** The primary may be handing its role to that replica; see `abortOrphanedHandover`. */
+function losesReplica(state: State, { infoMs, replicas }: Primary): boolean {
+  return [...replicas.values()].some((replica) =>
+    replica.isDown ? replica.downSinceMs > infoMs : silenceMs(state, replica) > fastInfoPeriodMs,
+  );
 }
 
 function mayReportRollback({ nowMs, periods }: State, { primary, rollback }: Replica): boolean {
@@ -147,6 +155,7 @@ export function takePong(state: State, about: AnyWatched, text: string): void {
     askInfoNow(state, about);
   }
   if (['PONG', 'LOADING', 'MASTERDOWN'].some((word) => text.startsWith(word))) {
+    if (contact.waitsSinceMs !== 0) noteRoundTrip(contact, state.nowMs - contact.waitsSinceMs);
     contact.availableMs = state.nowMs;
     contact.waitsSinceMs = 0;
     if (about.kind === 'primary' && text.startsWith('PONG')) about.isRebooting = false;
@@ -156,6 +165,12 @@ export function takePong(state: State, about: AnyWatched, text: string): void {
   if (!about.isDown || about.isScriptKilled) return;
   about.isScriptKilled = true;
   state.ask(about, 'none', 'SCRIPT', 'KILL');
+}
+
+/** A single slow reply shows that the server was busy, not that it is far away. */
+function noteRoundTrip(contact: Contact, pingMs: number): void {
+  contact.roundTripMs = Math.min(pingMs, contact.latestPingMs);
+  contact.latestPingMs = pingMs;
 }
 
 // SDOWN and ODOWN.

@@ -11,6 +11,8 @@
  * (3) A replica that joined just before a failover may be unknown, and still follow the former
  *     primary. We look for it there until that server has been in sync for a while. A replica that
  *     is attached to it later forms a deliberate chain.
+ * (4) A server that takes over after its failover was given up is in no newer configuration. It is
+ *     demoted without the delay of (1), as soon as the known primary has confirmed its role.
  */
 
 import { asciiLower } from '../../common/base/ascii.ts';
@@ -54,12 +56,12 @@ export function takeInfo(state: State, about: Primary | Replica, text: string): 
 
 /**
  * Returns true if the demotion of `replica` must wait, because it lists the known primary as its
- * own replica; see (2). In that case, also requests INFO from the known primary.
+ * own replica or has taken over late; see (2) and (4). In that case, also requests INFO from the known primary.
  */
 function isRival(state: State, replica: Replica, { replicas }: Report): boolean {
   const { primary } = replica;
   const isFollowed = replicas.some(({ host, port }) => state.isAt(primary.address, host, port));
-  replica.isRival = isFollowed && !replica.isPromoted && looksSane(state, primary);
+  replica.isRival = (isFollowed || replica.mayTakeOverLate) && !replica.isPromoted && looksSane(state, primary);
   if (replica.isRival) askInfoNow(state, primary);
   return replica.isRival;
 }
@@ -184,6 +186,10 @@ function noteReplica(state: State, replica: Replica, report: Report): void {
   replica.primaryPort = port;
   replica.isLinkUp = report.isLinkUp ?? replica.isLinkUp;
   replica.isSyncing = report.isSyncing;
+  const { replicationId, role } = replica.primary;
+  if (role === 'master' && replica.isLinkUp && report.replicationId === replicationId) {
+    replica.mayTakeOverLate = false;
+  }
   replica.isStalled = report.isStalled;
   const rollback = state.isAt(replica.primary.address, host, port) ? report.rollback : undefined;
   if (rollback !== undefined && replica.rollback === undefined) {
@@ -219,7 +225,8 @@ function actAsPrimary(state: State, replica: Replica): void {
   }
   const waitMs = state.periods.publishMs * 4;
   const hasWaited = state.nowMs - replica.roleSinceMs > waitMs;
-  if (!hasWaited || !looksSane(state, primary) || !wasUpFor(state, replica, waitMs)) return;
+  const isDue = replica.mayTakeOverLate || (hasWaited && wasUpFor(state, replica, waitMs));
+  if (!isDue || !looksSane(state, primary)) return;
   if (sendReplicaOf(state, replica, primary.address)) {
     state.event('notice', '+convert-to-slave', replica);
   }

@@ -17,7 +17,7 @@ import type { Effect, Question } from './effects.ts';
 import { askPeers, takeDownAnswer, vote } from './election.ts';
 import { advanceFailover, seekVotes, startIfNeeded } from './failover.ts';
 import { takeUsers } from './fitness.ts';
-import { handoverLost, takeHandoverReply } from './handover.ts';
+import { abortOrphanedHandover, handoverLost, takeHandoverReply } from './handover.ts';
 import {
   askInfoNow,
   checkHealth,
@@ -111,6 +111,7 @@ export class Sentinel {
     const { state } = this;
     if (state.isTilted) return;
     checkObjectivelyDown(state, primary);
+    abortOrphanedHandover(state, primary);
     startIfNeeded(state, primary);
     advanceFailover(state, primary);
     askPeers(state, primary, false);

@@ -35,6 +35,9 @@ export class Contact {
   /** Time of the last reply to PING, valid or not. */
   repliedMs: number;
   triedMs = 0;
+  /** The time that the latest PING took, and the shorter time of the latest two. */
+  latestPingMs = 0;
+  roundTripMs = 0;
 
   constructor(nowMs: number) {
     this.availableMs = nowMs;
@@ -245,6 +248,11 @@ export class Replica extends DataServer {
    * demoted until `primary` has replied to INFO again.
    */
   isRival = false;
+  /**
+   * A failover to this server was given up, but the request to take over may still reach it. Ends
+   * when it replicates from `primary` again.
+   */
+  mayTakeOverLate = false;
   primaryHost = '';
   primaryPort = 0;
   isLinkUp = false;

@@ -1,17 +1,27 @@
 /** Planned failovers between servers whose configurations differ. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import type { Session } from '../../../database/engine/session.ts';
 import { silenceMs } from '../../../topologies/sentinel/health.ts';
 import { textOf } from '../answer.ts';
 import { RequestClient } from '../request-client.ts';
 import { serverPort } from '../simulation.ts';
-import { Group, primaryName, sentinelPort } from './group.ts';
+import { Group, type GroupPlan, primaryName, sentinelPort } from './group.ts';
 
 const noFailover = 'rename-command FAILOVER ""';
+const defaults = { shards: [2], downAfterMs: 30_000, failoverTimeoutMs: 180_000 };
+/** No other Sentinel can abort the handover. */
+const alone = { sentinels: 1, quorum: 1 };
 
 function pairWith(primary: readonly string[], replica: readonly string[] = [], seed = 1): Group {
   const serverLines = (i: number): readonly string[] => (i === 0 ? primary : replica);
-  const group = new Group(seed, { shards: [2], downAfterMs: 30_000, serverLines });
+  const group = new Group(seed, { ...defaults, serverLines });
+  group.settle();
+  return group;
+}
+
+function pairOf(plan: Partial<GroupPlan>): Group {
+  const group = new Group(1, { ...defaults, ...plan });
   group.settle();
   return group;
 }
@@ -93,7 +103,7 @@ for (const isKilled of [false, true]) {
     requestFailover(group);
     group.until(() => isPaused(group));
     if (isKilled) group.sentinels[0].machine.stop();
-    group.until(() => !isPaused(group), isKilled ? 3_200_000 : 5_200_000);
+    group.until(() => !isPaused(group), isKilled ? 3_200_000 : 10_200_000);
     assert.deepEqual([old.isPrimary, successor.isPrimary], [true, false]);
     assert.equal(logOf(group).includes('-failover-abort-slave-timeout'), !isKilled);
   });
@@ -137,8 +147,16 @@ function hasEnded(group: Group): boolean {
   return /-failover-abort|\+switch-master/.test(logOf(group));
 }
 
-test('a primary does not take writes again while its silent successor may have taken over', () => {
+/** Makes the successor take over as soon as it reads the request, as Redis does. */
+function actLikeRedis(t: TestContext, { servers: [, { server }] }: Group): void {
+  const { takeover } = server?.replication ?? assert.fail();
+  const requested = takeover.requested.bind(takeover);
+  t.mock.method(takeover, 'requested', (session: Session) => requested(session, -1));
+}
+
+test('a primary does not take writes again while its silent successor may have taken over', (t) => {
   const group = pairWith([]);
+  actLikeRedis(t, group);
   const [old, successor] = group.servers;
   stallSuccessor(group);
   for (const { machine } of [old, ...group.sentinels])
@@ -164,6 +182,90 @@ test('a successor that stalls until the handover is aborted does not take over a
   assert.equal(successor.isPrimary, false);
 });
 
+test('a Redis successor that takes over after the abort is demoted, and never announced', (t) => {
+  const group = pairOf({ downAfterMs: 5000 });
+  const [old, successor] = group.servers;
+  actLikeRedis(t, group);
+  stallSuccessor(group);
+  group.until(() => hasEnded(group) && old.isPrimary, 7_000_000);
+  const writer = startWriter(group);
+  group.advance(100);
+  successor.machine.resume();
+  group.until(() => successor.isPrimary);
+  group.until(() => !successor.isPrimary, 1_200_000);
+  assert.ok(group.isAgreed() && old.isPrimary && writer.acknowledged > 0);
+  assert.doesNotMatch(logOf(group), /\+switch-master/);
+});
+
+test('a promotion that arrives after the pause has ended loses no write', () => {
+  const group = pairWith([noFailover]);
+  const [old, successor] = group.servers;
+  requestFailover(group);
+  group.until(() => logOf(group).includes('+failover-state-wait-promotion'));
+  successor.machine.pause();
+  group.until(() => !isPaused(group), 5_200_000);
+  group.order(old.machine, serverPort, ['SET', 'k', 'v']);
+  group.advance(100);
+  successor.machine.resume();
+  group.until(() => successor.isPrimary);
+  group.until(() => !successor.isPrimary && successor.hasKeys, 9_000_000);
+  assert.ok(old.isPrimary && old.hasKeys);
+});
+
+test('Sentinel promotes a successor that the confirmation of the primary does not reach', () => {
+  const group = pairWith([]);
+  const [old, successor] = group.servers;
+  requestFailover(group);
+  group.until(() => successor.machine.lines.some((line) => line.includes('Failover request')));
+  group.world.wire.cut(old.machine, successor.machine);
+  group.until(() => successor.isPrimary && group.isAgreed(), 3_000_000);
+});
+
+for (const isBack of [true, false]) {
+  test(`a stalled handover is aborted if its Sentinel ${isBack ? 'restarts' : 'dies'}`, () => {
+    const group = pairOf({ downAfterMs: 5000, ...(isBack && alone) });
+    const [old] = group.servers;
+    const [sentinel] = group.sentinels;
+    stallSuccessor(group);
+    sentinel.machine.stop();
+    if (isBack) sentinel.boot();
+    group.advance(4500);
+    assert.equal(old.isPrimary, false);
+    group.until(() => old.isPrimary, isBack ? 2_000_000 : 5_000_000);
+  });
+}
+
+for (const method of ['FAILOVER', 'CLIENT PAUSE']) {
+  test(`a handover with ${method} succeeds with a round trip of 0.9 seconds`, () => {
+    const group = pairWith(method === 'FAILOVER' ? [] : [noFailover]);
+    const [old, successor] = group.servers;
+    for (const { machine } of [...group.servers, ...group.sentinels]) machine.lateMs = 450;
+    group.advance(5000);
+    const writer = startWriter(group);
+    requestFailover(group);
+    group.until(() => successor.isPrimary && !old.isPrimary && group.isAgreed(), 20_000_000);
+    const keys = successor.server?.engine.keyspace.databases[0].size ?? 0;
+    assert.ok(writer.acknowledged > 0 && keys >= writer.acknowledged);
+    assert.doesNotMatch(logOf(group), /-failover-abort|without-handover/);
+  });
+}
+
+for (const silent of ['primary', 'successor']) {
+  test(`a handover with a silent ${silent} ends within failover-timeout`, () => {
+    const group = pairOf({ failoverTimeoutMs: 5000 });
+    const [old, successor] = group.servers;
+    if (silent === 'successor') stallSuccessor(group);
+    else {
+      old.machine.pause();
+      requestFailover(group);
+    }
+    group.until(() => hasEnded(group), 5_100_000);
+    (silent === 'primary' ? old : successor).machine.resume();
+    group.advance(2000);
+    assert.deepEqual([old.isPrimary, successor.isPrimary], [true, false]);
+  });
+}
+
 test('a successor that resumes just before it is marked as down completes the handover', () => {
   const group = pairWith([]);
   const [old, successor] = group.servers;
@@ -179,7 +281,7 @@ test('a successor that resumes just before it is marked as down completes the ha
 });
 
 test('a FAILOVER ABORT that is lost with its connection is sent again', () => {
-  const group = pairWith([]);
+  const group = pairOf(alone);
   const [old] = group.servers;
   const [{ machine: sentinel }] = group.sentinels;
   stallSuccessor(group);
@@ -191,7 +293,7 @@ test('a FAILOVER ABORT that is lost with its connection is sent again', () => {
   group.world.wire.healAll();
   group.advance(1000);
   assert.equal(old.isPrimary, false);
-  group.until(() => old.isPrimary, 6_000_000);
+  group.until(() => old.isPrimary, 11_000_000);
 });
 
 test('a handover is aborted within two seconds if the successor dies', () => {
@@ -205,7 +307,7 @@ test('a handover is aborted within two seconds if the successor dies', () => {
 
 for (const delayMs of [1000, 15_000]) {
   test(`Sentinel adopts a handover that ends while FAILOVER ABORT is ${delayMs} ms late`, () => {
-    const group = pairWith([]);
+    const group = pairOf(alone);
     const [old, successor] = group.servers;
     const [{ machine: sentinel }] = group.sentinels;
     const { wire } = group.world;
@@ -222,7 +324,7 @@ for (const delayMs of [1000, 15_000]) {
 }
 
 test('a late INFO reply from before the cancellation does not hide a completed handover', () => {
-  const group = pairWith([]);
+  const group = pairOf(alone);
   const [old, successor] = group.servers;
   const [{ machine: sentinel }] = group.sentinels;
   const { wire } = group.world;
