@@ -13,6 +13,7 @@ const readOnly = "READONLY You can't write against a read only replica.";
 const noPrimary =
   "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
 const stalled = 'MASTERDOWN Replication has stopped at a command that this replica cannot execute.';
+const isolated = 'NOREPLICAS This master has lost contact with all its replicas and Sentinels.';
 const tooFewReplicas = 'NOREPLICAS Not enough good replicas to write.';
 
 /** The directives that the guards depend on. */
@@ -40,6 +41,13 @@ export function sourceGuard(source: GroupSource | undefined): RoleGuard | undefi
   const readRefusal = source.isPartial ? replyErrors.loading : undefined;
   return { primary: undefined, readRefusal, writeRefusal: readOnly };
 }
+
+/** The guard of a primary that may have been replaced (`primary/isolation.ts`). */
+export const isolationGuard: RoleGuard = {
+  primary: undefined,
+  readRefusal: undefined,
+  writeRefusal: isolated,
+};
 
 function primaryGuard(
   config: Config,

@@ -14,7 +14,7 @@ import type { TurnEnd } from '../../database/engine/clients/commit-barrier.ts';
 import type { FeedStream } from '../../database/engine/feed.ts';
 import type { Session } from '../../database/engine/session.ts';
 import type { ExpiryMode } from '../../storage/keyspace/settings.ts';
-import { accessDirectives, guardOf, sourceGuard } from './access.ts';
+import { accessDirectives, guardOf, isolationGuard, sourceGuard } from './access.ts';
 import type { GroupSource } from './group-source.ts';
 import { History, isSameId } from './history.ts';
 import type { ReplicationHost } from './host.ts';
@@ -25,6 +25,7 @@ import { Ledger } from './lost-writes/ledger.ts';
 import type { StreamPosition } from './lost-writes/lost-writes.ts';
 import { SavedPosition } from './position/saved-position.ts';
 import { Handover } from './primary/handover.ts';
+import { Isolation } from './primary/isolation.ts';
 import { StreamProducer } from './primary/producer.ts';
 import { Replicas } from './primary/replicas.ts';
 import { SyncWrites } from './primary/sync-writes.ts';
@@ -66,6 +67,7 @@ export class Replication {
   readonly waits: Waits;
   readonly handover: Handover;
   readonly takeover: Takeover;
+  readonly isolation: Isolation;
   readonly syncWrites: SyncWrites;
   readonly ledger: Ledger;
   readonly divergence: DivergenceState;
@@ -99,6 +101,7 @@ export class Replication {
     this.waits = new Waits(server, this);
     this.handover = new Handover(server, this);
     this.takeover = new Takeover(server, this);
+    this.isolation = new Isolation(server, this);
     this.syncWrites = new SyncWrites(server, this);
     this.ledger = new Ledger(server, this);
     this.divergence = new DivergenceState(engine.keyspace.observers);
@@ -209,6 +212,7 @@ export class Replication {
 
   #change({ effects, role }: Transition<PrimaryLink>): void {
     this.#role = role;
+    this.isolation.reset();
     for (const effect of effects) performRoleEffect(this.#server, effect);
     if (role.is !== 'primary') this.firstWrites.end();
     const hasStream = producesStream(role) && this.history.backlog !== undefined;
@@ -221,7 +225,7 @@ export class Replication {
     engine.role =
       sourceGuard(this.groupSource) ??
       this.startupData.guard ??
-      guardOf(config, this.#role, this.replicas);
+      (this.isolation.isIsolated ? isolationGuard : guardOf(config, this.#role, this.replicas));
     engine.gates.sentinelRefusal = this.startupData.awaitsFailover ? rolledBack : undefined;
   }
 
@@ -510,6 +514,7 @@ export class Replication {
     this.#nextSecondUs = nowUs + secondUs - 1;
     this.link?.tick();
     this.producer.pingIfDue();
+    this.isolation.tick();
     this.replicas.tick();
     this.syncWrites.tick();
     this.ledger.tick();

@@ -116,7 +116,11 @@ export class ServerReplication implements ReplicationMachine {
 
   promote(session: Session): void {
     const { engine, log } = this.#server();
-    if (!this.isReplica) return;
+    if (!this.isReplica) {
+      this.#replication.isolation.reset();
+      this.#replication.updateGuard();
+      return;
+    }
     this.#replication.promote();
     log.write(
       'notice',
