@@ -21,6 +21,7 @@
  *     overrules any win. If only the primary cannot reach the replica, it resumes after
  *     `silenceTimeouts` node timeouts, in which the other nodes would have reported a win.
  */
+import { assert } from '../../common/base/assert.ts';
 import { type Header, marks } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
 import type { BusLink, ClusterNode } from './node.ts';
@@ -77,6 +78,7 @@ export class ManualFailover {
   begin(form: FailoverForm): void {
     const cluster = this.#cluster;
     const { myself, nowMs } = cluster;
+    assert(myself.isReplica, 'manual failover: a replica begins it');
     this.reset();
     cluster.election.reset();
     this.#untilMs = nowMs + cluster.settings.manualFailoverMs;
@@ -98,6 +100,8 @@ export class ManualFailover {
   }
 
   #start(): void {
+    const hasData = this.#cluster.dataState.offset === this.#primaryOffset;
+    assert(this.#isForced || hasData, 'manual failover: only FORCE starts without all writes');
     this.#mayStart = true;
     this.#cluster.wantsFailover();
   }

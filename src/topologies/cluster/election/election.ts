@@ -275,6 +275,12 @@ export class Election {
   #begin(attempt: Attempt): void {
     const cluster = this.#cluster;
     const { dataState, manual, myself, nowMs, random } = cluster;
+    const isForced = manual.mayStart || dataState.isPrimaryRolledBack;
+    assert(
+      isForced || myself.primary?.hasFailed === true,
+      'election: a live primary is left alone',
+    );
+    assert(!attempt.isManual || manual.mayStart, 'election: a manual round waits for the data');
     const epoch = ++cluster.currentEpoch;
     const jitterMs = random.below(retryJitterMs);
     const voters = new Set<ClusterNode>();
@@ -286,7 +292,6 @@ export class Election {
     cluster.changedDurably();
     cluster.log('notice', `Starting a failover election for epoch ${epoch}.`);
     cluster.note('election-started', myself, `offset=${dataState.offset}`);
-    const isForced = manual.mayStart || dataState.isPrimaryRolledBack;
     cluster.broadcast({ is: 'auth-req' }, isForced ? marks.forced : 0);
   }
 
@@ -332,8 +337,11 @@ export class Election {
 
   #win({ epoch, voters }: Round): void {
     const cluster = this.#cluster;
-    const { myself } = cluster;
+    const { health, myself } = cluster;
+    const { primary } = myself;
     assert(myself.isReplica && epoch <= cluster.currentEpoch, 'election: a replica wins its round');
+    assert(primary !== undefined && primary.slots.size > 0, 'election: there are slots to win');
+    assert(voters.size >= health.quorum, 'election: a win takes a majority');
     cluster.log('notice', "Failover election won: I'm the new master.");
     cluster.note('election-won', myself, `votes=${voters.size}`);
     if (myself.configEpoch < epoch) {
@@ -345,6 +353,7 @@ export class Election {
     cluster.lastVoteEpoch = Math.max(cluster.lastVoteEpoch, epoch);
     this.reset();
     cluster.roles.replacePrimary();
+    assert(myself.isVoter && primary.slots.size === 0, 'election: the winner takes all the slots');
   }
 
   /** See (3). */

@@ -13,6 +13,7 @@
  * were discarded, two siblings could keep requesting votes in turn without either winning a
  * majority. Each would be refused by the nodes that had just voted for the other.
  */
+import { assert } from '../../../common/base/assert.ts';
 import { slotCount } from '../../../common/base/crc16.ts';
 import { candidacies, type Header, marks } from '../bus/packet.ts';
 import type { Cluster } from '../cluster.ts';
@@ -112,10 +113,18 @@ export class Voter {
 
   #grant(candidate: ClusterNode, request: Header): void {
     const cluster = this.#cluster;
-    const { currentEpoch, nowMs } = cluster;
-    cluster.lastVoteEpoch = currentEpoch;
+    const { currentEpoch, lastVoteEpoch, myself, nowMs } = cluster;
     const { primary } = candidate;
-    if (primary !== undefined) primary.vote = { candidate, epoch: currentEpoch, atMs: nowMs };
+    assert(myself.isVoter, 'voter: only a primary with slots votes');
+    assert(primary !== undefined, 'voter: only a replica gets a vote');
+    assert(lastVoteEpoch !== currentEpoch, 'voter: an epoch has one vote');
+    assert(request.currentEpoch >= currentEpoch, 'voter: a request of a past epoch gets no vote');
+    assert(
+      this.#pauseLeftMs(candidate, request) === 0,
+      'voter: no sibling gets a vote in the pause',
+    );
+    cluster.lastVoteEpoch = currentEpoch;
+    primary.vote = { candidate, epoch: currentEpoch, atMs: nowMs };
     cluster.changedDurably();
     cluster.log('notice', `Failover auth granted to ${candidate.shown} for epoch ${currentEpoch}`);
     cluster.note('vote-granted', candidate, `offset=${request.offset}`);
