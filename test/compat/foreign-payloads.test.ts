@@ -135,13 +135,65 @@ test('a replica does not resume across a write that it would skip', { skip }, as
   assert.match(await info(primary, 'sync_reasons'), /unsupported_write=[1-9]/);
 });
 
-test('a replica that denies COMMAND LIST gets no write that it may skip', { skip }, async (t) => {
-  const [primary, replica] = await Promise.all([nodeOf(t, starling), nodeOf(t, redisLatest)]);
-  const expire = (): Promise<string> => run(primary, 'HEXPIRE h 99 FIELDS 1 f').then(String);
-  await run(primary, 'HSET h f v');
-  await run(replica, 'ACL SETUSER default -command');
-  await replicateFrom(replica, primary);
-  await until('the write is refused', async () => /no answer to COMMAND LIST/.test(await expire()));
-  await run(replica, 'ACL SETUSER default +command');
-  await until('the write is accepted', async () => !/ERR/.test(await expire()));
+test('a library is refused if a replica could not load it', { skip }, async (t) => {
+  const code = library.replace('redis.', 'server.');
+  const [[ofRedis], [ofValkey, replica]] = await Promise.all([
+    pairWith(t, redisLatest),
+    pairWith(t, valkey),
+  ]);
+  assert.match((await ofRedis.peer.run(['FUNCTION', 'LOAD', code]))[0], refusal);
+  assert.equal(await ofRedis.peer.text('FUNCTION', 'LOAD', library), 'one');
+  assert.equal(await ofValkey.peer.text('FUNCTION', 'LOAD', code), 'one');
+  const payload = await ofValkey.peer.text('FUNCTION', 'DUMP');
+  assert.match((await ofRedis.peer.run(['FUNCTION', 'RESTORE', payload, 'FLUSH']))[0], refusal);
+  await assertSame(ofValkey, replica, 'FUNCTION LIST');
 });
+
+const expiries = ['HSET h f v', 'HEXPIRE h 9000 FIELDS 1 f', 'HSETEX h EX 9000 FIELDS 1 g w'];
+
+for (const [name, kind] of [
+  ['Redis 8.8', redisLatest],
+  ['Valkey', valkey],
+]) {
+  test(`${name} with the usual user of a replica gets all that it has`, { skip }, async (t) => {
+    const login = ['--masteruser', 'copy', '--masterauth', 'secret'];
+    const [primary, replica] = await Promise.all([
+      nodeOf(t, starling, login),
+      nodeOf(t, kind, login),
+    ]);
+    for (const node of [primary, replica]) {
+      await run(node, 'ACL SETUSER copy on >secret +psync +replconf +ping');
+    }
+    await replicateFrom(replica, primary);
+    await until('the list is denied', async () => (await info(replica, 'errorstat_NOPERM')) !== '');
+    assert.doesNotMatch((await run(primary, ...expiries)).join(), /ERR/);
+    assert.match((await run(primary, 'JSON.SET j $ 1'))[0], refusal);
+    assert.deepEqual(await run(primary, 'WAIT 1 9000'), [':1\r\n']);
+    await assertSame(primary, replica, 'HPEXPIRETIME h FIELDS 2 f g');
+  });
+}
+
+/** Returns a pair whose replica announces the address of its primary, as behind a tunnel. */
+async function tunneledPair(t: TestContext, kind: string): Promise<[Node, Node]> {
+  const primary = await nodeOf(t, starling);
+  const replica = await nodeOf(t, kind, ['--replica-announce-port', `${primary.port}`]);
+  await replicateFrom(replica, primary);
+  await until('the primary has queried itself', async () =>
+    (await info(primary, 'cmdstat_command\\|list')).startsWith('calls='),
+  );
+  return [primary, replica];
+}
+
+for (const [name, kind, link] of [
+  ['Redis 8.8', redisLatest, '1'],
+  ['Valkey', valkey, '0'],
+]) {
+  test(`${name} behind a tunnel confirms no write that it may skip`, { skip }, async (t) => {
+    const [primary, replica] = await tunneledPair(t, kind);
+    assert.doesNotMatch((await run(primary, ...expiries)).join(), /ERR/);
+    assert.deepEqual(await run(primary, 'WAIT 1 9000'), [':1\r\n']);
+    await assertSame(primary, replica, 'HPEXPIRETIME h FIELDS 2 f g');
+    assert.deepEqual(await run(primary, 'JSON.SET j $ 1', 'WAIT 1 200'), ['+OK\r\n', ':0\r\n']);
+    assert.equal(await info(primary, 'connected_slaves'), link);
+  });
+}

@@ -6,6 +6,7 @@ import type { ReplyWriter } from '../../common/resp/reply-writer.ts';
 import { type CommandDefinition, family, type Handler } from '../engine/command.ts';
 import { untilNul } from '../engine/config/c-text.ts';
 import type { Context } from '../engine/context.ts';
+import { requireOnReplicas } from '../engine/gates/replica-support.ts';
 import { requireDefinitionRoom } from '../engine/large-requests/heap-guard.ts';
 import { fail } from '../engine/reply-error.ts';
 import { functionHelp } from './function-help.ts';
@@ -108,9 +109,15 @@ function load(ctx: Context, runner: FunctionRunner): void {
   }
   const library = runner.compile(code, session.isPrimary);
   requireDefinitionRoom(ctx, runner.functions.growth([library]));
+  requireSupport(ctx, library);
   runner.functions.add(library);
   ctx.dirty(1);
   reply.bulkText(name);
+}
+
+/** A replica runs the library's top level too, and skips the library if that fails. */
+function requireSupport(ctx: Context, { needs }: FunctionLibrary): void {
+  for (const [need, name] of needs) requireOnReplicas(ctx, need, `the Lua name '${name}'`);
 }
 
 function restore(ctx: Context, runner: FunctionRunner, codec: LibraryCodec): void {
@@ -132,6 +139,7 @@ function restore(ctx: Context, runner: FunctionRunner, codec: LibraryCodec): voi
     ctx,
     policy === 'flush' ? restored.heapBytes - functions.heapBytes : functions.growth(libraries),
   );
+  for (const library of restored.libraries.values()) requireSupport(ctx, library);
   if (policy === 'flush') runner.functions = restored;
   else runner.functions.join(restored, policy === 'replace');
   const portable = codec.portable(args.bytes, args.start(2), args.end(2));

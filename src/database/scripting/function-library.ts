@@ -30,6 +30,8 @@ export interface FunctionLibrary {
   /** The compiled top-level code. */
   readonly main: LuaFunction;
   readonly functions: Map<string, LibraryFunction>;
+  /** What a replica needs to run the top-level code, with the name that the code has used. */
+  readonly needs: Map<string, string>;
   /** The library's share of the definitions (`heap-use.ts`), which is known once it is loaded. */
   heapBytes: number;
 }

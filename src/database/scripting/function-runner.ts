@@ -2,6 +2,7 @@
 import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';
 import type { Engine } from '../engine/engine.ts';
+import { payloadNeeds, valkeyLuaNeed } from '../engine/gates/replica-support.ts';
 import { fail, ReplyError } from '../engine/reply-error.ts';
 import { LuaError } from '../lua/error.ts';
 import { JsonSettings } from '../lua/library/json.ts';
@@ -40,11 +41,12 @@ const loadUsMax = 500_000;
  * A library from Valkey may read these while it loads. They name the version whose scripting API
  * Starling has. Running scripts do not see them, so that they do not mistake the server for Valkey.
  */
-const valkeyConstants = {
-  SERVER_NAME: 'starling',
-  VALKEY_VERSION: '8.0.0',
-  VALKEY_VERSION_NUM: 0x08_00_00,
-};
+const valkeyConstants = new Map<string, LuaValue>([
+  ['SERVER_NAME', 'starling'],
+  ['VALKEY_VERSION', '8.0.0'],
+  ['VALKEY_VERSION_NUM', 0x08_00_00],
+]);
+const ownConstant = 'STARLING_VERSION';
 
 export class FunctionRunner {
   functions = new Functions();
@@ -128,7 +130,8 @@ export class FunctionRunner {
     }
     const heapBytes = libraryBytes + lua.heap.reserved - reservedBefore;
     const allocatedBefore = lua.heap.allocated;
-    const library: FunctionLibrary = { name, code, main, functions: new Map(), heapBytes };
+    const needs = new Map(main === known?.main ? known.needs : []);
+    const library: FunctionLibrary = { name, code, main, functions: new Map(), needs, heapBytes };
     this.#loading = library;
     meta.set('__index', this.#libraryGlobals);
     try {
@@ -205,14 +208,26 @@ export class FunctionRunner {
     );
     redis.set('log', (lua.globals.get('redis') as LuaTable).get('log'));
     addConstants(redis);
-    for (const [name, value] of Object.entries(valkeyConstants)) redis.set(name, value);
-    const globals = lua.newTable(0, 2);
-    const shown = guarded(lua, redis);
+    // The names that Redis lacks are not stored in the tables, so that their use is noticed.
+    const version = redis.get(ownConstant);
+    redis.set(ownConstant, undefined);
+    const shown = guarded(lua, redis, (name) =>
+      name === ownConstant
+        ? this.#used(payloadNeeds.starling, name, version)
+        : this.#used(valkeyLuaNeed, name, valkeyConstants.get(name)),
+    );
+    const globals = lua.newTable(0, 1);
     globals.set('redis', shown);
-    globals.set(valkeyTable, shown);
-    this.#libraryGlobals = guarded(lua, globals);
+    this.#libraryGlobals = guarded(lua, globals, (name) =>
+      name === valkeyTable ? this.#used(valkeyLuaNeed, name, shown) : undefined,
+    );
     this.#runtime = { lua, env, meta };
     return this.#runtime;
+  }
+
+  #used(need: string, name: string, value: LuaValue): LuaValue {
+    if (value !== undefined) this.#loading?.needs.set(need, name);
+    return value;
   }
 }
 

@@ -183,16 +183,19 @@ export function protectGlobals(lua: Lua): void {
   if (strings !== undefined) protect(strings);
 }
 
-/** Makes a table read-only, and makes reading a missing key an error. */
-export function guarded(lua: Lua, table: LuaTable): LuaTable {
+/** Makes a table read-only, and makes reading a missing key an error unless `find` has it. */
+export function guarded(lua: Lua, table: LuaTable, find?: (name: string) => LuaValue): LuaTable {
   const meta = lua.newTable(0, 1);
-  meta.set('__index', missing);
+  meta.set(
+    '__index',
+    plain((...args) => find?.(textOf(args[1]) ?? '') ?? missing(args)),
+  );
   table.meta = meta;
   protect(table);
   return table;
 }
 
-const missing = plain((...args) => {
+function missing(args: readonly LuaValue[]): never {
   if (args.length !== 2) {
     throw LuaError.runtime('Wrong number of arguments to luaProtectedTableError');
   }
@@ -202,7 +205,7 @@ const missing = plain((...args) => {
     throw LuaError.runtime(what);
   }
   throw LuaError.runtime(`Script attempted to access nonexistent global variable '${name}'`);
-});
+}
 
 /** Makes a table, its nested tables and its metatable read-only. */
 export function protect(table: LuaTable): void {

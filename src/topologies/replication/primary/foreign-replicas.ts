@@ -1,52 +1,50 @@
 /**
- * Knows which writes the Redis and Valkey replicas can apply (`gates/replica-support.ts`). Their
- * handshake does not tell, so the primary connects to each of them and sends COMMAND LIST.
+ * Keeps Redis and Valkey replicas from skipping a write unnoticed (`gates/replica-support.ts`). A
+ * write is refused only if a replica is known to lack what it needs (`replica-needs.ts`).
  *
- * (1) A server that denies the request, and a Valkey that does not answer, are assumed to lack
- *     every command. Any other replica that does not answer may be a migration tool, and is assumed
- *     to have the commands of Redis 8.8.
- * (2) A write can reach the stream although a replica lacks its command: the replica may be
+ * (1) A write can reach the stream although a replica lacks its command: the replica may be
  *     disconnected, or the write may come from this server's own primary. That replica must not
  *     resume from before the write.
- * (3) The replica chooses the address that we connect to. We log in only as the user that it has
- *     itself logged in as, so that it cannot learn another user's password.
+ * (2) If we cannot tell, the write is accepted. Valkey, which has few of these commands, is then
+ *     treated as in (1). Any other replica may be Redis with its modules, or a migration tool that
+ *     cannot resync. It gets the write, but is *in doubt*: it confirms nothing from there on, until
+ *     it has answered or has done a full sync.
  */
-import { asciiLower } from '../../../common/base/ascii.ts';
-import { latin1 } from '../../../common/base/bytes.ts';
-import { Link } from '../../../common/link/link.ts';
-import type { Reply } from '../../../common/resp/reply.ts';
-import {
-  payloadNeeds,
-  type ReplicaSupport,
-} from '../../../database/engine/gates/replica-support.ts';
-import { rdbVersions } from '../../../database/persistence/rdb/types.ts';
+import type { ReplicaSupport } from '../../../database/engine/gates/replica-support.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
 import { producesStream } from '../role.ts';
-import { rdb17Capability } from './preferences.ts';
+import { rdb17Capability, type Support } from './preferences.ts';
 import type { Replica } from './replica.ts';
+import { supportOf } from './replica-needs.ts';
+import { type QueryOutcome, queryReplica, type ReplicaAnswer } from './replica-query.ts';
 
-/** What Redis 8.8 lacks; see (1). */
-const assumedMissing: ReadonlySet<string> = new Set([
-  ...[payloadNeeds.redis88, payloadNeeds.starling],
-  ...['bless', 'lmovem', 'saddex', 'spexpireat', 'zmove', 'zmovemember'],
-]);
-const denial = /^(?:NOAUTH|NOPERM|WRONGPASS|DENIED|ERR unknown command) /;
-const silenceMsMax = 2000;
-const replyBytesMax = 1024 * 1024;
 const namesMax = 128;
+/** How often a replica that is in doubt is queried again. */
+const queryPeriodUs = 5_000_000;
 /** The end of a write that is not in the backlog yet. */
 const unknownEnd = Number.POSITIVE_INFINITY;
+
+/** What is known about the replica with one name. It outlives the replica's connections. */
+class Known {
+  answer: ReplicaAnswer | undefined;
+  /** When the latest query began, and whether any has ended. */
+  queriedUs = 0;
+  isQuerying = false;
+  wasQueried = false;
+  /** For each need in doubt, an offset before the first write that had it. */
+  readonly doubts = new Map<string, number>();
+  /** The connection whose full sync must complete, because it has ended earlier doubts. */
+  resync: Replica | undefined;
+}
 
 export class ForeignReplicas implements ReplicaSupport {
   readonly #server: ReplicationHost;
   readonly #replication: Replication;
   #connected: readonly Replica[] = [];
-  /** Each replica's commands, by its name, or what is assumed if it has never listed them. */
-  readonly #commands = new Map<string, ReadonlySet<string> | 'none' | 'redis88'>();
-  /** The names of the replicas whose answer is pending. */
-  readonly #asked = new Set<string>();
-  /** For each need, an offset at or after the end of the latest write that had it; see (2). */
+  /** By the replica's name. The least recently queried is first. */
+  readonly #known = new Map<string, Known>();
+  /** For each need, an offset at or after the end of the latest write that had it; see (1). */
   readonly #ends = new Map<string, number>();
 
   constructor(server: ReplicationHost, replication: Replication) {
@@ -56,11 +54,12 @@ export class ForeignReplicas implements ReplicaSupport {
 
   replicaWithout(need: string): string | undefined {
     if (this.#connected.length === 0 || !producesStream(this.#replication.role)) return undefined;
-    const replica = this.#connected.find((one) => this.#lacks(one, need));
-    if (replica === undefined || this.#commands.get(replica.name) !== 'none') return replica?.name;
-    // The operator may have granted the permission since.
-    if (!assumedMissing.has(need)) this.ask(replica);
-    return `${replica.name} (no answer to COMMAND LIST)`;
+    return this.#connected.find((one) => this.#supportOf(one, need) === 'no')?.name;
+  }
+
+  isSupported(need: string): boolean {
+    if (this.#connected.length === 0 || !producesStream(this.#replication.role)) return true;
+    return this.#connected.every((one) => this.#supportOf(one, need) === 'yes');
   }
 
   use(need: string): void {
@@ -68,35 +67,71 @@ export class ForeignReplicas implements ReplicaSupport {
     this.#ends.set(need, unknownEnd);
     for (let i = this.#connected.length - 1; i >= 0; i--) {
       const replica = this.#connected[i];
-      if (replica.holdsBacklog && this.#lacks(replica, need)) this.#disconnect(replica, need);
+      if (!replica.holdsBacklog || this.#supportOf(replica, need) === 'yes') continue;
+      if (this.#mustResync(replica, need)) this.#disconnect(replica, need);
+      else this.#doubt(replica, need, this.#replication.offset);
     }
   }
 
   /** Returns true only if the replica itself has shown that it lacks the command. */
-  hasDenied({ name }: Replica, command: string): boolean {
-    const commands = this.#commands.get(name);
-    return typeof commands === 'object' && !commands.has(command);
+  hasDenied(replica: Replica, command: string): boolean {
+    const hasAnswered = this.#known.get(replica.name)?.answer !== undefined;
+    return hasAnswered && this.#supportOf(replica, command) === 'no';
   }
 
   /** Returns whether the replica can apply the stream after `offset`, or `pending` for now. */
   canResume(replica: Replica, offset: number): boolean | 'pending' {
     if (!isForeign(replica)) return true;
-    this.tick();
-    const needs = [...this.#ends].filter(([, end]) => end > offset);
-    if (needs.length > 0 && !this.#commands.has(replica.name)) return 'pending';
-    return !needs.some(([need]) => this.#lacks(replica, need));
+    const { doubts, resync, wasQueried } = this.#knownOf(replica);
+    const needs = [...this.#needsAfter(offset), ...doubts.keys()];
+    if (needs.length > 0 && !wasQueried) return 'pending';
+    return resync?.isLoaded !== false && !needs.some((need) => this.#mustResync(replica, need));
   }
 
-  #lacks({ name, preferences }: Replica, need: string): boolean {
-    if (need === payloadNeeds.redis72) return preferences.rdbVersion === rdbVersions.redis70;
-    const commands = this.#commands.get(name) ?? 'redis88';
-    if (commands === 'redis88') return assumedMissing.has(need);
-    return commands === 'none' || !commands.has(need);
+  /** Called when the replica is about to get the stream after `offset`. */
+  streamBegins(replica: Replica, offset: number, after: 'fullSync' | 'resume'): void {
+    if (!isForeign(replica) || replica.preferences.wantsDataOnly) return;
+    const known = this.#knownOf(replica);
+    if (after === 'fullSync') {
+      const isOwed = known.doubts.size > 0 || known.resync?.isLoaded === false;
+      known.resync = isOwed ? replica : undefined;
+      known.doubts.clear();
+    }
+    replica.trustedOffset = Math.min(...known.doubts.values());
+    for (const need of this.#needsAfter(offset)) {
+      if (this.#supportOf(replica, need) !== 'yes') this.#doubt(replica, need, offset);
+    }
+  }
+
+  #needsAfter(offset: number): string[] {
+    this.#settleEnds();
+    return [...this.#ends].filter(([, end]) => end > offset).map(([need]) => need);
+  }
+
+  #supportOf({ name, preferences }: Replica, need: string): Support {
+    const answer = this.#known.get(name)?.answer;
+    return supportOf(this.#server.engine, { answer, preferences }, need);
+  }
+
+  #mustResync(replica: Replica, need: string): boolean {
+    const support = this.#supportOf(replica, need);
+    return support === 'no' || (support === 'maybe' && replica.preferences.statesVersion);
+  }
+
+  #doubt(replica: Replica, need: string, offset: number): void {
+    const { doubts } = this.#knownOf(replica);
+    replica.trustedOffset = Math.min(replica.trustedOffset, offset);
+    if (doubts.has(need)) return;
+    doubts.set(need, offset);
+    this.#warn(
+      `Replica ${replica.name} may have skipped a write (${need}). It does not count for WAIT or ` +
+        'repl-sync-replicas until this server can query it, or until its next full sync.',
+    );
   }
 
   #disconnect(replica: Replica, need: string): void {
-    const line = `Disconnecting replica ${replica.name}, which cannot apply a write (${need}).`;
-    this.#server.log.write('warning', line, 'sync');
+    const verb = this.#supportOf(replica, need) === 'no' ? 'cannot' : 'may be unable to';
+    this.#warn(`Disconnecting replica ${replica.name}, which ${verb} apply a write (${need}).`);
     this.removed(replica);
     replica.abort();
   }
@@ -109,58 +144,68 @@ export class ForeignReplicas implements ReplicaSupport {
     this.#connected = this.#connected.filter((each) => each !== replica);
   }
 
-  /** Called for each request to sync, because the replica may have been upgraded. */
-  ask(replica: Replica): void {
-    const { connection, host, name, port } = replica;
-    if (!isForeign(replica) || this.#asked.has(name) || this.#asked.size >= namesMax) return;
-    this.#asked.add(name);
-    const { config, platform } = this.#server;
-    const user = config.text('masteruser');
-    const isSameUser = (connection.session.user?.name ?? 'default') === (user || 'default');
-    const from = config.text('bind-source-addr');
-    const to = { host, port, isTls: config.bool('tls-replication') };
-    const link = new Link({
-      platform,
-      to: from === '' ? to : { ...to, from },
-      user,
-      password: isSameUser ? config.text('masterauth') || config.text('requirepass') : '',
-      listener: {},
-      connectMsMax: silenceMsMax,
-      replyMsMax: silenceMsMax,
-      replyBytesMax,
-      event: (work) => this.#server.event(work),
-    });
-    link.open();
-    link.send(['COMMAND', 'LIST'], (reply) => {
-      link.close();
-      this.#answered(replica, reply);
-    });
+  #knownOf({ name }: Replica): Known {
+    const known = this.#known.get(name) ?? new Known();
+    this.#known.set(name, known);
+    const [oldest] = this.#known.keys();
+    if (this.#known.size > namesMax) this.#known.delete(oldest);
+    return known;
   }
 
-  #answered({ name, preferences }: Replica, reply: Reply | undefined): void {
-    const known = this.#commands.get(name);
-    const isServer =
-      preferences.statesVersion || (reply?.is === 'error' && denial.test(reply.text));
-    const assumed = isServer ? 'none' : 'redis88';
-    const former = typeof known === 'object' ? known : assumed;
-    const commands = reply?.is === 'array' ? namesIn(reply.items) : former;
-    if (typeof commands === 'string' && commands !== known) {
-      this.#server.log.write(
-        'warning',
-        `Replica ${name} does not answer COMMAND LIST, so it is assumed to have the commands of ` +
-          `Redis ${isServer ? '7.0' : '8.8'}. Check that this server can reach it, and that its ` +
-          "masteruser and masterauth are the replica's and allow that command.",
+  // Queries.
+
+  /** Called for each request to sync, because the replica may have been upgraded. */
+  ask(replica: Replica): void {
+    const queries = [...this.#known.values()].filter(({ isQuerying }) => isQuerying).length;
+    if (!isForeign(replica) || queries >= namesMax) return;
+    const known = this.#knownOf(replica);
+    if (known.isQuerying) return;
+    known.isQuerying = true;
+    known.queriedUs = this.#server.engine.monotonicUs();
+    this.#known.delete(replica.name);
+    this.#known.set(replica.name, known);
+    queryReplica(this.#server, replica, (outcome) => this.#answered(replica.name, known, outcome));
+  }
+
+  #answered(name: string, known: Known, outcome: QueryOutcome): void {
+    const wasKnown = known.answer !== undefined || !known.wasQueried;
+    if (outcome !== 'silent') known.answer = outcome === 'otherServer' ? undefined : outcome;
+    known.isQuerying = false;
+    known.wasQueried = true;
+    if (wasKnown && known.answer === undefined) {
+      const cause =
+        outcome === 'silent' ? 'it does not answer HELLO' : 'another server has that address';
+      this.#warn(
+        `Cannot query which commands replica ${name} has: ${cause}. Check its replica-announce-ip ` +
+          "and replica-announce-port, and that this server's masteruser and masterauth are the " +
+          "replica's.",
       );
     }
-    this.#asked.delete(name);
-    this.#commands.delete(name);
-    this.#commands.set(name, commands);
-    const [oldest] = this.#commands.keys();
-    if (this.#commands.size > namesMax) this.#commands.delete(oldest);
+    for (const replica of this.#connected) if (replica.name === name) this.#review(replica, known);
+  }
+
+  /** Ends the doubts that the replica's answer has decided. */
+  #review(replica: Replica, { doubts }: Known): void {
+    if (!replica.holdsBacklog) return;
+    for (const need of doubts.keys()) {
+      if (this.#supportOf(replica, need) === 'yes') doubts.delete(need);
+    }
+    replica.trustedOffset = Math.min(...doubts.values());
+    const skipped = [...doubts.keys()].find((need) => this.#mustResync(replica, need));
+    if (skipped !== undefined) this.#disconnect(replica, skipped);
   }
 
   /** Called between commands. */
   tick(): void {
+    this.#settleEnds();
+    for (const replica of this.#connected) {
+      const known = this.#known.get(replica.name);
+      if (known === undefined || known.doubts.size === 0) continue;
+      if (this.#server.engine.monotonicUs() - known.queriedUs >= queryPeriodUs) this.ask(replica);
+    }
+  }
+
+  #settleEnds(): void {
     const { history, offset } = this.#replication;
     for (const [need, end] of this.#ends) {
       // A full sync can lower the offset.
@@ -168,16 +213,13 @@ export class ForeignReplicas implements ReplicaSupport {
       else if (end <= (history.backlog?.start ?? end)) this.#ends.delete(need);
     }
   }
+
+  #warn(line: string): void {
+    this.#server.log.write('warning', line, 'sync');
+  }
 }
 
 /** A tool that only reads the stream announces no port. */
 function isForeign({ isServer, port, preferences }: Replica): boolean {
   return isServer && port !== 0 && !preferences.capabilities.has(rdb17Capability);
-}
-
-function namesIn(items: readonly Reply[]): Set<string> {
-  const names = items.map((item) =>
-    item.is === 'bulk' ? asciiLower(latin1(item.bytes, 0, item.bytes.length)) : '',
-  );
-  return new Set(names);
 }

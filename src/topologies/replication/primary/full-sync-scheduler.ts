@@ -209,6 +209,7 @@ export class FullSyncScheduler implements SyncOwner {
     assert(replica.state === 'waiting', 'full sync: a replica gets one payload');
     assert(this.#hasStreamAfter(sync), 'full sync: the backlog has the stream after the snapshot');
     replica.beginSync(sync.offset);
+    this.#replication.replicas.foreign.streamBegins(replica, sync.offset, 'fullSync');
     sync.add(replica);
     if (!replica.isOld) {
       session.reply.simple(`FULLRESYNC ${this.#replication.history.id} ${sync.offset}`);

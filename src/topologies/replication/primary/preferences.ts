@@ -48,12 +48,14 @@ export class Preferences {
   rdbVersion: RdbVersion = rdbVersions.redis70;
   /** The form of listpack back-lengths that the replica reads, if its version is known. */
   backLength: BackLengthForm | undefined;
+  /** True for Valkey and Starling. */
+  statesVersion = false;
+  /** True if the replica has announced a capability that Redis 8.0 added. */
+  isRedis8 = false;
   /**
    * The kinds of data that the replica is known to load: `fieldExpiryCapability`, and the
    * capability of each additional data type that it supports.
    */
-  /** True for Valkey and Starling. */
-  statesVersion = false;
   readonly capabilities = new Set<string>();
   /** True if `capabilities` is complete. Redis does not announce all of its capabilities. */
   listsCapabilities = false;
@@ -145,8 +147,10 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
       else if (args.is(at, backupCapability)) preferences.makesBackups = true;
       // Redis 8 announces this capability, but not its minor version. The only way to learn whether
       // the replica can load the RDB format of Redis 8.8 is to send that format.
-      else if (args.is(at, 'rdb-channel-repl')) preferences.rdbVersion = rdbVersions.redis88;
-      else if (args.is(at, rdb11Capability)) {
+      else if (args.is(at, 'rdb-channel-repl')) {
+        preferences.rdbVersion = rdbVersions.redis88;
+        preferences.isRedis8 = true;
+      } else if (args.is(at, rdb11Capability)) {
         isKnown(preferences);
         // Every Starling release reads the long form.
         preferences.backLength = 'long';

@@ -81,6 +81,8 @@ export class Replica {
    */
   ackOffset = 0;
   syncedOffset = -1;
+  /** After this offset, the replica may have skipped a write that it acknowledges. */
+  trustedOffset = Number.POSITIVE_INFINITY;
   /** When the replica was last heard from. */
   ackMs: number;
   /** The session's `bytesRead` at the previous check. */

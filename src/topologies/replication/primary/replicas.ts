@@ -75,12 +75,12 @@ export class Replicas {
 
   /** Returns the number of online replicas that have acknowledged `offset`. */
   countAt(offset: number): number {
-    return this.#count(({ ackOffset }) => ackOffset >= offset);
+    return this.#count((each) => each.ackOffset >= offset && each.trustedOffset >= offset);
   }
 
   /** Returns the number of online replicas that have fsynced `offset`. */
   countSyncedAt(offset: number): number {
-    return this.#count(({ syncedOffset }) => syncedOffset >= offset);
+    return this.#count((each) => each.syncedOffset >= offset && each.trustedOffset >= offset);
   }
 
   /**
