@@ -140,7 +140,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a promoted replica writes under the id of its primary',
     about: 'redis 2ca217536',
     file: roleChange,
-    text: 'replication.switchId(server.randomId(), history.offset);',
+    text: 'replication.switchId(newId, history.offset);',
     by: '',
   },
   {
@@ -414,8 +414,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a planned failover waits for a primary that hangs',
     about: 'found with real processes',
     file: 'topologies/sentinel/handover.ts',
-    text: 'const silenceMsMax = 750;',
-    by: 'const silenceMsMax = 20_000;',
+    text: 'const silenceMsMin = 750;',
+    by: 'const silenceMsMin = 20_000;',
     test: 'platforms/sim/sentinel/failover.test.ts',
   },
   {
