@@ -12,6 +12,7 @@ import { latin1 } from '../../../common/base/bytes.ts';
 import type { Server } from '../../../server/server.ts';
 import type { Backlog } from '../../../topologies/replication/backlog.ts';
 import type { History } from '../../../topologies/replication/history.ts';
+import { getAck } from '../../../topologies/replication/primary/producer.ts';
 import type { Transfer } from '../../../topologies/replication/replica/transfer.ts';
 import { Observer } from '../harness/observer.ts';
 import { dataOf } from './data.ts';
@@ -72,6 +73,7 @@ export class ReplicationObserver extends Observer<Member> {
     const { history, isReplica } = server.replication;
     const { backlog, id } = history;
     seen.transfer = server.replication.link?.transfer ?? seen.transfer;
+    this.#noteOffer(member, server);
     const isSame = backlog === seen.backlog && id === seen.id && isReplica === seen.isReplica;
     if (isSame && (backlog === undefined || backlog.end === seen.offset)) return;
     if (backlog !== undefined) {
@@ -84,6 +86,18 @@ export class ReplicationObserver extends Observer<Member> {
     seen.backlog = backlog;
     seen.id = id;
     seen.isReplica = isReplica;
+  }
+
+  /** A replica that offers to take over names its future stream, and the first bytes of it. */
+  #noteOffer(member: Member, { replication }: Server): void {
+    const { offer } = replication.takeover;
+    if (offer === undefined || this.streams.get(offer.newId) !== undefined) return;
+    const parent = this.streams.get(offer.from.id);
+    if (parent === undefined) return;
+    const fork = { stream: parent, offset: offer.from.offset };
+    const stream = this.streams.begin(offer.newId, member.run, fork);
+    stream.append(getAck, 0, getAck.length);
+    stream.promisedEnd = stream.end;
   }
 
   /**
@@ -140,13 +154,14 @@ export class ReplicationObserver extends Observer<Member> {
     const isOwner = stream.owner === member.run && (isPrimary || !seen.isReplica);
     let at = Math.max(seen.offset, backlog.start);
     if (isOwner && at > stream.end) stream.skipTo(at);
-    if (isOwner && at < stream.end) {
+    if (isOwner && Math.max(at, stream.promisedEnd) < stream.end) {
       this.report('I6', `${member.name} rewrites the stream after offset ${at} of ${stream.id}`);
     }
     while (at < end) {
       const { bytes, length, start } = backlog.blockAt(at);
-      const until = Math.min(end, start + length);
-      if (isOwner) stream.append(bytes, at - start, until - start);
+      const isPromised = at < stream.promisedEnd;
+      const until = Math.min(end, start + length, isPromised ? stream.promisedEnd : end);
+      if (isOwner && !isPromised) stream.append(bytes, at - start, until - start);
       else this.#check(member, stream, at, bytes.subarray(at - start, until - start), isPrimary);
       at = until;
     }

@@ -36,6 +36,8 @@ export class Stream {
   isWhole = true;
   /** Whether a command or a transaction begins at offset `from`. */
   beginsWithUnit = true;
+  /** The owner has sent the bytes before this offset in its offer to take over. */
+  promisedEnd = 0;
   #bytes = new Uint8Array(bytesMin);
 
   constructor(number: number, id: string, owner: string, begin: StreamPosition | number) {

@@ -41,7 +41,7 @@ export class Takeover {
   }
 
   /** The offer, unless it has lapsed; see (2). */
-  get #offer(): Offer | undefined {
+  get offer(): Offer | undefined {
     const offer = this.#latest;
     const { history, link } = this.#replication;
     if (offer === undefined || offer.link !== link) return undefined;
@@ -62,7 +62,7 @@ export class Takeover {
       this.#promote(session);
       return false;
     }
-    if (this.#offer?.from.id !== history.id) {
+    if (this.offer?.from.id !== history.id) {
       this.#closeSessions();
       const from = { id: history.id, offset: history.offset };
       this.#latest = { link, from, newId: this.#server.randomId() };
@@ -75,7 +75,7 @@ export class Takeover {
 
   /** Handles REPLCONF ACK from a connection that is not a replica. */
   acknowledged(session: Session): void {
-    const offer = this.#offer;
+    const offer = this.offer;
     if (!this.#sessions.has(session)) return;
     if (offer === undefined) {
       this.#closeSessions();
@@ -95,12 +95,12 @@ export class Takeover {
 
   /** Called for a plain PSYNC; see (1). */
   syncRequested(session: Session, id: string): void {
-    if (this.#offer !== undefined && isSameId(id, this.#offer.newId)) this.#promote(session);
+    if (this.offer !== undefined && isSameId(id, this.offer.newId)) this.#promote(session);
   }
 
   /** See (1). */
   tick(): void {
-    const offer = this.#offer;
+    const offer = this.offer;
     if (offer?.newId === this.#replication.id) this.#promote(offer.link.session);
   }
 
@@ -111,7 +111,7 @@ export class Takeover {
   /** Runs `promote` with the replication ID that the promotion must use, if any; see (3). */
   conclude(promote: (newId: string | undefined) => void): void {
     const replication = this.#replication;
-    const offer = this.#offer?.from.id === replication.id ? this.#offer : undefined;
+    const offer = this.offer?.from.id === replication.id ? this.offer : undefined;
     this.#latest = undefined;
     this.#closeSessions();
     promote(offer?.newId);
