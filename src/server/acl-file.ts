@@ -3,13 +3,9 @@
 import { fileLines } from '../common/base/byte-text.ts';
 import type { Disk } from '../common/platform/disk.ts';
 import type { AclMachine } from '../database/commands/acl/acl.ts';
+import { passwordConflict } from '../database/engine/acl/default-password.ts';
 import { ruleBytes } from '../database/engine/acl/rule-bytes.ts';
-import {
-  type AclFile,
-  defaultName,
-  passwordConflict,
-  type Users,
-} from '../database/engine/acl/users.ts';
+import { type AclFile, defaultName, type Users } from '../database/engine/acl/users.ts';
 import type { Config } from '../database/engine/config/config.ts';
 import {
   type FileText,
@@ -18,7 +14,6 @@ import {
   placeOf,
 } from '../database/engine/config/config-file.ts';
 import type { Context } from '../database/engine/context.ts';
-import { fail } from '../database/engine/reply-error.ts';
 import type { HeapUse } from '../storage/keyspace/heap-use.ts';
 import { type AclFileText, ownAclFile } from '../topologies/raft/clients/acl-files.ts';
 import type { Runtime } from './runtime.ts';
@@ -54,22 +49,15 @@ export class ServerAcl implements AclMachine {
     const users = readUsers(this.#server(), file);
     if (typeof users === 'string') return users;
     engine.acl.replaceAll(engine.sessions, users, session);
+    engine.acl.users.password.saved();
     return undefined;
   }
 
   save(): boolean {
-    const { config, engine, log, raft, rereadConfiguration } = this.#server();
-    const next = rereadConfiguration?.();
-    // CONFIG REWRITE cannot change the command line, so a rotation there must be able to end.
-    const isInFile = passwordLineOf(next?.all ?? [])?.source.kind !== 'arguments';
-    if (isInFile && !engine.acl.users.admits(next?.config.text('requirepass') ?? '')) {
-      fail(
-        'ERR The server would not start again, because its configuration has another ' +
-          'requirepass. Run CONFIG REWRITE or correct that directive, and then ACL SAVE',
-      );
-    }
-    const failed = this.#disk().replaceTextNow(config.text('aclfile'), engine.acl.users.text);
+    const { config, engine, log, raft } = this.#server();
+    const failed = this.#disk().replaceTextNow(config.text('aclfile'), engine.acl.users.fileText);
     if (failed === undefined) {
+      engine.acl.users.password.saved();
       raft?.settings.ownConfiguration.written({ users: engine.acl.users });
       return true;
     }
@@ -80,10 +68,6 @@ export class ServerAcl implements AclMachine {
 
 function readUsers({ engine }: Runtime, { error, path, text }: AclFileText): AclFile | string {
   return error !== '' ? unreadable(path, error) : engine.acl.readFile(fileLines(text), path);
-}
-
-function passwordLineOf(all: readonly Line[]): Line | undefined {
-  return all.findLast(({ name }) => name === 'requirepass');
 }
 
 function unreadable(path: string, why: string): string {
@@ -114,6 +98,8 @@ export function loadUsers({ config, engine, log }: Runtime, sources: UserSources
     return false;
   }
   engine.acl.isDefaultUserDeclared = declared.hasDefault;
+  users.password.saved(config.text('requirepass'));
+  if (sources.aclFile === undefined) users.saved();
   for (const [name] of sources.lines.users) {
     if (users.get(name)?.isEnabled === true) continue;
     log.write(
@@ -131,7 +117,7 @@ export function declareUsers(
   config: Config,
   { aclFile, all, lines }: UserSources,
 ): { readonly hasDefault: boolean } | { readonly errors: readonly string[] } {
-  const passwordLine = passwordLineOf(all);
+  const passwordLine = all.findLast(({ name }) => name === 'requirepass');
   const passwordPlace = passwordLine && placeOf(passwordLine);
   if (aclFile !== undefined) {
     if (lines.users.length + lines.roles.length > 0) return { errors: [bothGiven] };
@@ -152,7 +138,7 @@ export function declareUsers(
       return { errors: [wrong, 'Critical error while loading ACLs. Exiting.'] };
   }
   const userLine = all.find(({ args, name }) => name === 'user' && args[0] === defaultName);
-  if (userLine === undefined || users.default.require(config.text('requirepass'))) {
+  if (userLine === undefined || users.password.combine(users.default, userLine.args)) {
     return { hasDefault: userLine !== undefined };
   }
   return { errors: [passwordConflict(placeOf(userLine), passwordPlace)] };

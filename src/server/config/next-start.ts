@@ -2,7 +2,7 @@
 
 import { assert } from '../../common/base/assert.ts';
 import { isModuleFile } from '../../common/platform/module-loader.ts';
-import { Users } from '../../database/engine/acl/users.ts';
+import { subjectOf, Users } from '../../database/engine/acl/users.ts';
 import type { Config } from '../../database/engine/config/config.ts';
 import { isLoadFailure, type LoadedLines } from '../../database/engine/config/config-file.ts';
 import { isExcludedFromRewrite } from '../../database/engine/config/rewrite.ts';
@@ -48,26 +48,30 @@ export function nextStart(node: Runtime, text?: string): NextStart | string {
   if (!fitsInHeap(node.engine.heapUse, read.aclFile)) return aclFileTooLarge;
   const hasAllChannels = config.enumeration('acl-pubsub-default') === 'allchannels';
   const users = new Users(node.engine.registry, { hasAllChannels });
-  users.setDefaultPassword(config.text('requirepass'));
+  users.password.set(config.text('requirepass'));
   const declared = declareUsers(users, config, { ...read, lines });
   return 'errors' in declared ? declared.errors[0] : { ...read, lines, users };
 }
 
 /** Returns the names of the directives that a restart would change. */
-export function unsavedDirectives(node: Runtime, { config }: Reread): string[] {
+export function unsavedDirectives(node: Runtime, next: Reread): string[] {
+  // A `requirepass` that is not in effect is not missed.
+  const isDropped =
+    node.engine.acl.users.password.isReplaced && next.config.text('requirepass') === '';
+  return differingDirectives(node, next)
+    .filter((name) => comesFromConfiguration(node, name))
+    .filter((name) => name !== 'requirepass' || !isDropped);
+}
+
+/** Returns the names of the directives for which the sources give other values. */
+export function differingDirectives(node: Runtime, { config }: Reread): string[] {
   // A Raft member starts without save points, whatever its file says.
   const nextOf = (name: string): string =>
     name === 'save' && node.raft !== undefined ? '' : settingOf(config, name);
   return config
     .slots()
     .map(({ name }) => name)
-    .filter((name) => nextOf(name) !== settingOf(node.config, name))
-    .filter((name) => comesFromConfiguration(node, name))
-    .filter((name) => name !== 'requirepass' || !isPasswordDropped(node, config));
-}
-
-function isPasswordDropped({ engine }: Runtime, next: Config): boolean {
-  return engine.acl.users.hasReplacedPassword && next.text('requirepass') === '';
+    .filter((name) => nextOf(name) !== settingOf(node.config, name));
 }
 
 /** Returns the users and roles that a restart would change, each as `user NAME` or `role NAME`. */
@@ -76,7 +80,7 @@ export function unsavedUsers({ engine, raft }: Runtime, { users }: NextStart): s
   if (raft !== undefined) return [];
   const [now, then] = [new Set(engine.acl.users.lines), new Set(users.lines)];
   const differing = [...now, ...then].filter((line) => !now.has(line) || !then.has(line));
-  return [...new Set(differing.map((line) => line.split(' ', 2).join(' ')))];
+  return [...new Set(differing.map(subjectOf))];
 }
 
 /** After CONFIG REWRITE, a save point is in both the file and the command line. */

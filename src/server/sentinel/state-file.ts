@@ -15,7 +15,7 @@ import { saveConfiguration } from '../config/save.ts';
 import type { SentinelNode } from './node.ts';
 
 export function saveState(node: SentinelNode): Failure | undefined {
-  const { config, platform, sentinel } = node;
+  const { engine, platform, sentinel } = node;
   const { authPass, ownPassword } = sentinel.state;
   return saveConfiguration(node, {
     disk: platform.disk,
@@ -25,7 +25,7 @@ export function saveState(node: SentinelNode): Failure | undefined {
       const kinds = new Set(given.map(({ args }) => kindOf(args)));
       const current = linesOf(sentinel.state);
       // The other Sentinels may still expect a `requirepass` that is no longer written.
-      if (authPass === '' && ownPassword !== config.text('requirepass')) {
+      if (authPass === '' && engine.acl.users.password.isReplaced) {
         current.push(['sentinel-pass', ownPassword]);
       }
       for (const line of current) {

@@ -76,7 +76,7 @@ export class Acl implements UserDefaults {
     this.users = new Users(registry, this);
     this.#heap = heap;
     heap.definitions.set('users', () => this.users.heapBytes);
-    config.watch(['requirepass'], () => this.users.setDefaultPassword(config.text('requirepass')));
+    config.watch(['requirepass'], () => this.users.password.set(config.text('requirepass')));
   }
 
   /** If true, any credentials log in as the default user while it needs no password. For tests. */

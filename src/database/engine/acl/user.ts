@@ -96,16 +96,6 @@ export class User {
     }
   }
 
-  /**
-   * Combines `requirepass` with the rules of a file. Returns false if they contradict each other;
-   * see users.ts.
-   */
-  require(password: string): boolean {
-    if (password === '' || !(this.isEnabled || this.needsNoPassword)) return true;
-    if (this.passwords.length === 0) this.set(`>${password}`);
-    return this.passwords.includes(sha256Hex(latin1Bytes(password)));
-  }
-
   #setBySign(rule: string): RuleError | undefined {
     const sign = rule[0];
     if (sign === '>' || sign === '#') return this.#addPassword(rule);

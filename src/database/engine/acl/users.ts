@@ -4,14 +4,13 @@
  *
  * (1) Rules are applied to a copy of the user first, so the user is unchanged if any rule is
  *     invalid.
- * (2) `requirepass` is never ignored. If a file declares the default user without a password, that
- *     user gets it. If the user has only other passwords, nothing tells which line is outdated, so
- *     the file is refused. A disabled user admits no client, and needs no such check.
+ * (2) default-password.ts combines `requirepass` with the default user.
  */
 
 import { trimEnds } from '../../../common/base/ascii.ts';
 import { untilNul } from '../config/c-text.ts';
 import type { Registry } from '../registry/registry.ts';
+import { DefaultPassword, passwordConflict } from './default-password.ts';
 import { mergeSelectors, Unclosed } from './permissions.ts';
 import { Roles } from './roles.ts';
 import { RuleSizes } from './rule-bytes.ts';
@@ -20,6 +19,7 @@ import { Selector } from './selector.ts';
 import { User, type UserHost } from './user.ts';
 
 export const defaultName = 'default';
+export const defaultSubject = `user ${defaultName}`;
 
 /** The channel permissions of new selectors (`acl-pubsub-default`). */
 export interface UserDefaults {
@@ -37,20 +37,24 @@ export class Users implements UserHost {
   readonly roles: Roles;
   readonly #users = new Map<string, User>();
   readonly default: User;
-  #requiredPassword = '';
+  readonly password: DefaultPassword;
+  /** The lines as the configuration last gave them or was given them, by subject. */
+  #saved = new Map<string, string>();
   readonly sizes = new RuleSizes();
 
   constructor(registry: Registry, defaults: UserDefaults) {
     this.newSelector = () => new Selector(registry, defaults.hasAllChannels);
     this.roles = new Roles(this.newSelector);
-    this.default = this.#freeUser();
+    this.default = this.#new(defaultName);
+    this.password = new DefaultPassword(this.default);
+    this.default.become(this.#freeUser());
     this.put(this.default);
   }
 
   #freeUser(): User {
     const user = this.#new(defaultName);
     for (const rule of ['+@all', '~*', '&*', 'on', 'nopass']) user.set(rule);
-    user.require(this.#requiredPassword);
+    this.password.combine(user, []);
     return user;
   }
 
@@ -105,25 +109,27 @@ export class Users implements UserHost {
     return user;
   }
 
-  /** Applies `requirepass`. */
-  setDefaultPassword(password: string): void {
-    this.#requiredPassword = password;
-    this.default.set('resetpass');
-    this.default.set(password === '' ? 'nopass' : `>${password}`);
+  /** Records that the configuration has the current users and roles, except for these subjects. */
+  saved(except: readonly string[] = []): void {
+    const saved = this.#comparedLines;
+    for (const subject of except) saved.set(subject, '');
+    this.#saved = saved;
   }
 
-  /** True if ACL rules have since taken the password of `requirepass` from the default user. */
-  get hasReplacedPassword(): boolean {
-    const user = this.#new(defaultName);
-    user.become(this.default);
-    return !user.require(this.#requiredPassword) || user.text !== this.default.text;
+  /** The users and roles that commands have changed since, apart from the default's passwords. */
+  get unsavedSubjects(): ReadonlySet<string> {
+    const [now, saved] = [this.#comparedLines, this.#saved];
+    return new Set(
+      [...now.keys(), ...saved.keys()].filter((one) => now.get(one) !== saved.get(one)),
+    );
   }
 
-  /** True if a server could start with this `requirepass` and the default user's line; see (2). */
-  admits(password: string): boolean {
+  get #comparedLines(): Map<string, string> {
+    const lines = new Map(this.lines.map((line) => [subjectOf(line), line]));
     const user = this.#new(defaultName);
     user.become(this.default);
-    return user.require(password);
+    user.set('resetpass');
+    return lines.set(defaultSubject, user.text);
   }
 
   /** True if the default user is the one that `requirepass` gives without a `user` line. */
@@ -180,13 +186,23 @@ export class Users implements UserHost {
     return `${this.lines.join('\n')}\n`;
   }
 
-  /** Like `read`, for the file that `aclfile` names; see (2). */
+  /** Like `text`, for the file that `aclfile` names. */
+  get fileText(): string {
+    const own = this.password.lineOf(this.default);
+    return this.lines
+      .map((line) => `${subjectOf(line) === defaultSubject ? own : line}\n`)
+      .join('');
+  }
+
+  /** Like `read`, for the file that `aclfile` names. */
   readFile(text: string, path: string, passwordPlace?: string): AclFile | string {
     const file = this.read(text, path);
     if (typeof file === 'string') return file;
-    if (file.users.get(defaultName)?.require(this.#requiredPassword) !== false) return file;
-    if (this.hasReplacedPassword) return file;
-    const at = wordsOf(text).findIndex(([word, name]) => word === 'user' && name === defaultName);
+    const user = file.users.get(defaultName);
+    if (user === undefined || (this.password.isReplaced && user.passwords.length > 0)) return file;
+    const lines = wordsOf(text);
+    const at = lines.findIndex(([word, name]) => word === 'user' && name === defaultName);
+    if (this.password.combine(user, lines[at])) return file;
     return passwordConflict(`${path}:${at + 1}`, passwordPlace);
   }
 
@@ -268,13 +284,9 @@ function wordsOf(text: string): string[][] {
   return lines.map((line) => trimEnds(line, ' \t\r\n').split(' '));
 }
 
-/** The error for (2). The arguments say where the two lines are. */
-export function passwordConflict(userPlace: string, passwordPlace?: string): string {
-  const directive = passwordPlace === undefined ? 'requirepass' : `requirepass (${passwordPlace})`;
-  return (
-    `${directive} and 'user default' (${userPlace}) set different passwords. ` +
-    'Remove the outdated one, or give both the same password.'
-  );
+/** Returns the `user NAME` or `role NAME` with which a line of ACL LIST begins. */
+export function subjectOf(line: string): string {
+  return line.split(' ', 2).join(' ');
 }
 
 /** Applies a rule to a user. The roles that it names must be among `roles`. */

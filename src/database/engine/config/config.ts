@@ -74,6 +74,8 @@ export class Config implements CheckContext {
   /** What a percentage of memory refers to. */
   readonly memoryLimitBytes: (() => number) | undefined;
   readonly log: ConfigOptions['log'];
+  /** The directives that a command or the server has set, until a rewrite saves them. */
+  readonly unsaved = new Set<string>();
 
   readonly #bools = new Map<string, BoolSlot>();
   readonly #integers = new Map<string, IntegerSlot>();
@@ -287,8 +289,12 @@ export class Config implements CheckContext {
     caller: Caller,
   ): string | undefined {
     const error = setAll(this, pairs, caller);
-    if (error === undefined) for (const [name, value] of pairs) this.wasSet?.(name, value);
-    return error;
+    if (error !== undefined) return error;
+    for (const [name, value] of pairs) {
+      this.unsaved.add(this.find(name)!.slot.name);
+      this.wasSet?.(name, value);
+    }
+    return undefined;
   }
 
   /**
@@ -355,6 +361,7 @@ export class Config implements CheckContext {
     const slot = this.find(name)?.slot;
     const outcome = slot?.set(args, 'command', this);
     if (slot !== undefined) this.#touched.add(slot);
+    this.unsaved.add(name);
     assert(
       outcome === 'changed' || outcome === 'same',
       'config: values set by the server are valid',

@@ -121,15 +121,121 @@ test('ACL LOAD does not remove the password after a rotation', () => {
   assert.equal(accepted(node), 'old-secret');
 });
 
-test('ACL SAVE refuses to write a file that would stop the next start', () => {
+test('ACL SAVE alone makes a password of CONFIG SET last, as in Redis', () => {
   const node = started(`aclfile ${aclFile}\nrequirepass old-secret\n`, { [aclFile]: written() });
   node.ask('AUTH', 'old-secret');
-  assert.equal(node.ask('ACL', 'SAVE'), 'OK');
   assert.equal(node.ask('CONFIG', 'SET', 'requirepass', 'new-secret'), 'OK');
-  assert.match(String(node.ask('ACL', 'SAVE')), /^-ERR .* Run CONFIG REWRITE/);
-  assert.equal(node.ask('CONFIG', 'REWRITE'), 'OK');
   assert.equal(node.ask('ACL', 'SAVE'), 'OK');
+  assert.equal(node.ask('ACL', 'LOAD'), 'OK');
+  assert.equal(accepted(node), 'new-secret');
   assert.equal(accepted(restarted(node)), 'new-secret');
+});
+
+/** A server with `--requirepass old-secret` that has run these commands and then ACL SAVE. */
+function afterAclSave(...commands: readonly string[]): ConfiguredNode {
+  const node = started(`aclfile ${aclFile}\n`, { [aclFile]: '' }, ['--requirepass', 'old-secret']);
+  for (const command of ['AUTH old-secret', ...commands, 'ACL SAVE']) {
+    assert.equal(node.ask(...command.split(' ')), 'OK');
+  }
+  return node;
+}
+
+test('both passwords of a rotation survive ACL SAVE, with either one as --requirepass', () => {
+  const node = afterAclSave('ACL SETUSER default >new-secret');
+  assert.equal(accepted(restarted(node)), 'old-secret,new-secret');
+  node.args = [mainFile, '--requirepass', 'new-secret'];
+  assert.equal(accepted(restarted(node)), 'old-secret,new-secret');
+});
+
+test('after ACL SAVE, the ACL file has the password without requirepass', () => {
+  const node = afterAclSave();
+  node.args = [mainFile];
+  assert.equal(accepted(restarted(node)), 'old-secret');
+});
+
+test('after ACL SAVE, a new value of --requirepass applies', () => {
+  const node = afterAclSave('ACL SETUSER default -flushall');
+  node.args = [mainFile, '--requirepass', 'new-secret'];
+  assert.equal(accepted(restarted(node)), 'new-secret');
+  node.ask('AUTH', 'new-secret');
+  assert.equal(node.ask('ACL', 'LOAD'), 'OK');
+  assert.equal(accepted(node), 'new-secret');
+  assert.match(String(node.ask('FLUSHALL')), /^-NOPERM/);
+});
+
+test('a password that ACL rules have removed stays removed after ACL SAVE and a rewrite', () => {
+  const node = started(`aclfile ${aclFile}\nrequirepass old-secret\n`, { [aclFile]: '' });
+  for (const command of ['AUTH old-secret', 'ACL SETUSER default nopass', 'ACL SAVE']) {
+    node.ask(...command.split(' '));
+  }
+  assert.equal(node.ask('CONFIG', 'REWRITE'), 'OK');
+  assert.deepEqual(restarted(node).accepted(''), ['']);
+});
+
+for (const [place, filesOf] of Object.entries(places)) {
+  const filesWith = (password: string) =>
+    filesOf(
+      `${written(password)}user app on >${password} +ping\n`,
+      `requirepass ${password}\nmasterauth ${password}\n`,
+    );
+
+  for (const [before, commands] of Object.entries({
+    'no other command': [],
+    'the first step of a rotation': ['ACL SETUSER default >new-secret'],
+    'an earlier rotation': ['CONFIG SET requirepass other masterauth other', 'CONFIG REWRITE'],
+    "a change of the user's rights": ['ACL SETUSER default -flushall'],
+  })) {
+    test(`a failover keeps a password that was deployed with ${place} after ${before}`, () => {
+      const node = restarted(new ConfiguredNode(filesWith('old-secret')));
+      for (const command of ['AUTH old-secret', ...commands]) node.ask(...command.split(' '));
+      for (const [path, text] of Object.entries(filesWith('new-secret'))) node.deploy(path, text);
+      for (const port of ['7000', '7001']) {
+        assert.equal(node.ask('REPLICAOF', '10.9.9.9', port), 'OK');
+        assert.equal(node.ask('CONFIG', 'REWRITE'), 'OK');
+      }
+      assert.equal(accepted(restarted(node)), 'new-secret');
+      node.ask('AUTH', 'new-secret');
+      assert.deepEqual(node.ask('CONFIG', 'GET', 'masterauth'), ['masterauth', 'new-secret']);
+      assert.match(String(node.ask('ROLE')), /^slave,10.9.9.9,7001/);
+      assert.match(String(node.ask('AUTH', 'app', 'old-secret')), /^-WRONGPASS/);
+      assert.equal(node.ask('AUTH', 'app', 'new-secret'), 'OK');
+    });
+  }
+}
+
+test('a rewrite in the middle of a deployment undoes neither half of it', () => {
+  const main = (password: string): string => `aclfile ${aclFile}\nrequirepass ${password}\n`;
+  for (const isMainFirst of [true, false]) {
+    const node = started(main('old-secret'), { [aclFile]: written('old-secret') });
+    const halves = [
+      [mainFile, base + main('new-secret')],
+      [aclFile, written('new-secret')],
+    ];
+    node.ask('AUTH', 'old-secret');
+    for (const [path, text] of isMainFirst ? halves : halves.toReversed()) {
+      node.deploy(path, text);
+      node.ask('CONFIG', 'REWRITE');
+    }
+    assert.equal(accepted(restarted(node)), 'new-secret');
+  }
+});
+
+test('a rewrite keeps the edit of an included password, also in a Sentinel or a Raft group', () => {
+  for (const mode of ['single', 'sentinel', 'raft']) {
+    const node = new ConfiguredNode({
+      [mainFile]: `${base}include /etc/secret.conf\n`,
+      '/etc/secret.conf': 'requirepass old-secret',
+    });
+    if (mode === 'sentinel') node.args = [mainFile, '--sentinel'];
+    if (mode === 'raft') node.args = [mainFile, '--raft-members', `${node.machine.address}:6379`];
+    restarted(node).world.advance(3000);
+    node.ask('AUTH', 'old-secret');
+    node.deploy('/etc/secret.conf', 'requirepass new-secret');
+    const rewrite = mode === 'sentinel' ? ['SENTINEL', 'FLUSHCONFIG'] : ['CONFIG', 'REWRITE'];
+    assert.equal(node.ask(...rewrite), 'OK');
+    restarted(node).world.advance(3000);
+    assert.equal(accepted(node), 'new-secret', mode);
+  }
 });
 
 test('ACL SAVE can end the rotation of a password that is on the command line', () => {

@@ -50,6 +50,40 @@ test('a rewrite names what the command line overrides, and saves the rest', () =
   assert.deepEqual([setting(node, 'hz'), setting(node, 'timeout')], ['30', '99']);
 });
 
+test('a rewrite saves what commands have changed, and keeps the other edits of the file', () => {
+  const node = started('hz 20\ntimeout 50\nuser a on\nuser b on\nuser c on\n', '');
+  const edited = 'hz 30\ntimeout 60\nreplicaof 10.9.9.9 1\nuser a on\nuser b on\nuser d on\n';
+  node.deploy(mainFile, `protected-mode no\nport 6379\n${edited}`);
+  node.ask('CONFIG', 'SET', 'timeout', '50');
+  node.ask('ACL', 'DELUSER', 'a');
+  node.ask('ACL', 'SETUSER', 'e');
+  assert.equal(node.ask('CONFIG', 'REWRITE'), 'OK');
+  rewriteAndRestart(node);
+  const settings = ['hz', 'timeout', 'replicaof'].map((name) => setting(node, name));
+  assert.deepEqual(settings, ['30', '50', '']);
+  assert.deepEqual(node.ask('ACL', 'USERS'), ['b', 'd', 'default', 'e']);
+});
+
+test('a rewrite does not undo a move of the users to an ACL file, or back', () => {
+  const [inline, apart] = ['user a on\n', `aclfile ${included}\n`];
+  for (const [before, after] of [
+    [inline, apart],
+    [apart, inline],
+  ]) {
+    const node = started(before, 'user b on\n');
+    node.deploy(mainFile, `protected-mode no\nport 6379\n${after}`);
+    rewriteAndRestart(node);
+    assert.deepEqual(node.ask('ACL', 'USERS'), [after === inline ? 'a' : 'b', 'default']);
+  }
+});
+
+test('a rewrite restores a file that has been emptied', () => {
+  const node = started('hz 20\nuser a on\n', '');
+  node.deploy(mainFile, '');
+  rewriteAndRestart(node);
+  assert.deepEqual([setting(node, 'hz'), node.ask('ACL', 'USERS')], ['20', ['a', 'default']]);
+});
+
 test('relative paths lead to the same places after a rewrite', () => {
   for (const node of [
     started('dir /etc\ninclude other.conf\ndir data\n', 'hz 20'),

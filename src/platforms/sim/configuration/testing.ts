@@ -20,6 +20,7 @@ export class ConfiguredNode {
   output = '';
   readonly #clientPlatform = this.world.addMachine('client').boot();
   readonly #edits = new Map<string, string>();
+  #platform: Platform | undefined;
   #client: PipelinedClient | undefined;
 
   constructor(files: Readonly<Record<string, string>>, args: readonly string[] = []) {
@@ -32,6 +33,7 @@ export class ConfiguredNode {
     const { machine, world } = this;
     if (machine.isRunning) machine.stop();
     const platform = machine.boot();
+    this.#platform = platform;
     for (const [path, text] of this.#edits) putFile(platform, path, latin1Bytes(text));
     this.#edits.clear();
     const from = machine.lines.length;
@@ -54,6 +56,13 @@ export class ConfiguredNode {
   /** Replaces a file before the next start. */
   edit(path: string, text: string): void {
     this.#edits.set(path, text);
+  }
+
+  /** Replaces a file while the node runs. */
+  deploy(path: string, text: string): void {
+    assert(this.#platform !== undefined, 'configured node: it has been started');
+    const failure = this.#platform.disk.replaceTextNow(path, text);
+    assert(failure === undefined, 'configured node: the file can be written');
   }
 
   /** Runs a command on one lasting connection. */

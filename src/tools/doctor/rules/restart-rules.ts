@@ -95,7 +95,8 @@ export function configRisks(node: Node, isManaged: boolean): Risk[] {
   const fix =
     info.text('config_file') === ''
       ? 'Put the current settings into its command line or a configuration file.'
-      : `To keep the current settings, run ${save}. Command-line options override the file.`;
+      : `To keep the current settings, run ${save}. Command-line options override the file, ` +
+        'and a setting that was edited in the file needs CONFIG SET first.';
   if (!comparesConfig(node)) {
     const unsaved = runtimeChanges(node, isRoleSaved).filter(({ maybeSaved }) => !maybeSaved);
     if (unsaved.length === 0) return [];

@@ -67,19 +67,27 @@ export class OwnConfiguration {
     return digestsOf(this.initial);
   }
 
-  /** Called when the server has written its files, with what a restart would read; see (2). */
-  written({ config, users }: { readonly config?: Config; readonly users?: Users }): void {
+  /**
+   * Called when the server has written its files, with what a restart would read; see (2).
+   * `isOwn` is false for the settings that it has left as an operator wrote them.
+   */
+  written(
+    { config, users }: { readonly config?: Config; readonly users?: Users },
+    isOwn: (name: string) => boolean = () => true,
+  ): void {
     const { state } = this.#raft;
     const saved = users === undefined ? new Map<string, string>() : linesOf(users);
     for (const name of this.initial.keys()) {
       if (config !== undefined && !isAcl(name)) saved.set(name, config.textOf(subjectOf(name)));
     }
+    for (const name of saved.keys()) if (!isOwn(name)) saved.delete(name);
     state.written = { ...state.written, ...digestsOf(saved) };
     const isStated = (name: string): boolean => {
       if (isAcl(name)) return name !== defaultUser || users?.hasImpliedDefault === false;
       return config?.isConfigured(subjectOf(name) as DirectiveName) === true;
     };
-    const isWritten = (name: string): boolean => (isAcl(name) ? users : config) !== undefined;
+    const isWritten = (name: string): boolean =>
+      isOwn(name) && (isAcl(name) ? users : config) !== undefined;
     this.#settings.removals.written([...saved.keys()].filter(isStated), isWritten);
     this.#hasWritten = true;
     this.revision++;
