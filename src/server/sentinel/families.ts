@@ -18,6 +18,7 @@ import { eventsOf } from '../services/journal/events.ts';
 import { sentinelJournal } from '../services/journal/journals.ts';
 import { sentinelSection } from './info-section.ts';
 import type { SentinelNode } from './node.ts';
+import { withProtection } from './protection.ts';
 
 /**
  * General commands that a Sentinel replaces. It has its own ROLE and PUBLISH, and its COMMAND
@@ -50,7 +51,7 @@ export function sentinelFamilies(
       abortShutdown: () => false,
     }),
     sentinelFamily(() => node().awake()),
-  ];
+  ].map((family) => family.map((command) => withProtection(command)));
 }
 
 function isForSentinels(flags: string): boolean {

@@ -46,8 +46,8 @@ class SentinelLaunch extends Launch<SentinelNode> {
     this.#started = started;
     this.#watch = watchOn(options.platform);
     this.config.decide('port', portDefault);
-    // Other Sentinels must be able to connect.
-    this.config.decide('protected-mode', 'no');
+    // Other Sentinels must be able to connect; see protection.ts.
+    this.config.changeDefault('protected-mode', false);
   }
 
   protected steps(): readonly Step[] {

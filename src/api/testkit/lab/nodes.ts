@@ -333,7 +333,7 @@ export class SimSentinel extends SimNode<SentinelNode> {
     if (this.machine.disk.contentOf(sentinelFile) === undefined) {
       keepFile(launch.platform, sentinelFile, this.#config);
     }
-    startSentinel({ ...launch, args: [sentinelFile] }, started);
+    startSentinel({ ...launch, args: [sentinelFile, '--protected-mode', 'no'] }, started);
   }
 }
 
