@@ -107,6 +107,22 @@ test('ACL DRYRUN names the whole key that may not be used', () => {
   assert.equal(test.run('ACL', 'DRYRUN', 'bob', 'GET', 'b\0c'), denied);
 });
 
+test('a transaction continues after it has deleted another user', () => {
+  const { bob, test } = made('allkeys', '+@all');
+  test.run('ACL', 'SETUSER', 'ann');
+  for (const line of ['MULTI', 'ACL DELUSER ann', 'SET k v']) bob.run(...line.split(' '));
+  assert.deepEqual(bob.run('EXEC'), [1, 'OK']);
+});
+
+test('a user who deletes itself in a transaction is refused the rest', () => {
+  const { bob, test } = made('allkeys', '+@all');
+  const lines = ['MULTI', 'SET k before', 'ACL DELUSER bob', 'SET k after', 'ACL SETUSER bob on'];
+  for (const line of lines) bob.run(...line.split(' '));
+  const replies = JSON.stringify(bob.run('EXEC'));
+  assert.match(replies, /^\["OK",1(,\{"error":"NOPERM [^"]*"\}){2}\]$/);
+  assert.deepEqual([test.run('GET', 'k'), test.run('ACL', 'USERS')], ['before', ['default']]);
+});
+
 test('changed rules apply to existing connections', () => {
   const { bob, test } = made('allkeys', 'allchannels', '+@all');
   assert.equal(bob.run('GET', 'k'), null);

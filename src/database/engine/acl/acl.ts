@@ -20,8 +20,8 @@ import { AclLog, type DenialContext, type DenialReason } from './acl-log.ts';
 import type { DatabaseContext } from './databases.ts';
 import { ruleBytes } from './rule-bytes.ts';
 import { denials } from './selector.ts';
-import type { User } from './user.ts';
-import { type AclFile, type UserDefaults, Users } from './users.ts';
+import { User } from './user.ts';
+import { type AclFile, defaultName, type UserDefaults, Users } from './users.ts';
 
 /** Longer key and channel names are truncated in denials. */
 const objectBytesMax = 1024;
@@ -207,13 +207,13 @@ export class Acl implements UserDefaults {
 
   /**
    * Closes the sessions of a deleted user. If the calling session, `self`, is among them, it is
-   * closed after its reply.
+   * closed after its reply, and has no rights for the rest of its transaction.
    */
   expel(sessions: Sessions, user: User, self: Session | undefined): void {
     if (this.users.get(user.name) === undefined) this.changed?.(`user ${user.name}`);
     for (const session of sessions.values()) {
       if (session.user !== user) continue;
-      session.user = this.users.default;
+      session.user = new User(defaultName, this.users);
       session.isAuthenticated = false;
       session.carrier.close(session === self ? 'afterReplies' : 'now');
     }
