@@ -371,5 +371,8 @@ function writePidFile(node: Runtime): void {
   if (!(file instanceof Failure)) file.closeNow();
   if (written instanceof Failure) {
     log.write('warning', `Failed to write PID file: ${written.message}`);
+    return;
   }
+  // Monitoring tools read it as other users.
+  platform.disk.chmodNow?.(pidFile, 0o644);
 }

@@ -9,6 +9,7 @@ import { type Done, Failure } from '../../common/platform/failure.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { NodeFile } from './file.ts';
 import { type HeldFiles, noHeldFiles, type Retries } from './held-files.ts';
+import { directoryMode, fileMode } from './modes.ts';
 import {
   deniedCode,
   syncFlag,
@@ -33,8 +34,6 @@ const flagsOf: Readonly<Record<OpenHow, number>> = {
 /** The flags of a written file's second descriptor; see `file.ts`. */
 const appending = O_WRONLY | O_CREAT | O_APPEND | syncFlag;
 
-/** The mode of new files, before the umask. */
-const fileMode = 0o666;
 const largeFileBytes = 1 << 20;
 
 export function nodeDisk(
@@ -74,8 +73,8 @@ export function nodeDisk(
     },
     unlinkNow: (path) => replacing.retryNow(() => attemptVoid(() => fs.unlinkSync(at(path)))),
     setModifiedNow: (path, ms) => attemptVoid(() => fs.utimesSync(at(path), new Date(), ms / 1000)),
-    mkdir: (path, done, mode) => fs.mkdir(textIfUnicode(at(path)), mode, answerVoid(done)),
-    mkdirNow: (path, mode) => attemptVoid(() => fs.mkdirSync(textIfUnicode(at(path)), mode)),
+    mkdir: (path, done, mode = directoryMode) => fs.mkdir(textIfUnicode(at(path)), mode, answerVoid(done)),
+    mkdirNow: (path, mode = directoryMode) => attemptVoid(() => fs.mkdirSync(textIfUnicode(at(path)), mode)),
     rmdir: (path, done) => fs.rmdir(textIfUnicode(at(path)), answerVoid(done)),
     syncDirectory: (path, done) => syncDirectory(at(path), done),
     syncDirectoryNow: (path) => syncDirectoryNow(at(path)),

@@ -5,6 +5,7 @@
 import { appendFileSync, writeSync } from 'node:fs';
 import type { Log } from '../../common/platform/log.ts';
 import { attemptVoid } from './failures.ts';
+import { fileMode } from './modes.ts';
 import { processDirectory, textIfUnicode, type WorkingDirectory } from './working-directory.ts';
 
 /** The number of attempts to write to a full pipe before the rest of the line is dropped. */
@@ -17,14 +18,14 @@ export function nodeLog(directory: WorkingDirectory = processDirectory): Log {
       const failed =
         next === ''
           ? undefined
-          : attemptVoid(() => appendFileSync(textIfUnicode(directory.at(next)), ''));
+          : attemptVoid(() => appendFileSync(textIfUnicode(directory.at(next)), '', { mode: fileMode }));
       if (failed === undefined) path = next;
       return failed;
     },
     write(line) {
       const bytes = Buffer.from(`${line}\n`, 'latin1');
       if (path === '') writeOut(bytes);
-      else attemptVoid(() => appendFileSync(directory.at(path), bytes));
+      else attemptVoid(() => appendFileSync(directory.at(path), bytes, { mode: fileMode }));
     },
   };
 }

@@ -43,7 +43,7 @@ export function openStore(
 ): BackupStore {
   const { clock, disk, host, encryption, mount = new DiskMount(disk) } = platform;
   const root = absolutePath(host.currentDirectory(), destination);
-  const mode = (): number => privateMode | (dataMode() & 0o077);
+  const mode = (): number => privateMode | (dataMode() & 0o070);
   const store = destination.startsWith(scheme)
     ? new S3Store(platform, directive, destination.slice(scheme.length))
     : new DirectoryStore({ mount, clock, root, syncsOften, mode });
