@@ -570,6 +570,7 @@ export class Engine implements KeyspaceListener {
 
   swapping(database: number, other: number): void {
     const { databases } = this.keyspace;
+    if (this.tracking.isOn) this.tracking.emptied();
     this.watched.databaseChanges(databases[database], databases[other]);
     this.watched.databaseChanges(databases[other], databases[database]);
     this.blocking.beforeDatabaseRemoved(database);

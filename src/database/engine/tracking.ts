@@ -278,7 +278,7 @@ export class Tracking {
     this.#invalidateKey(session, key, start, end);
   };
 
-  /** Signals that a database was flushed. Every client must drop its whole cache. */
+  /** Signals that a database was flushed or swapped. Every client must drop its whole cache. */
   emptied(): void {
     this.#forgetKeys();
     if (this.#isFlushed) return;

@@ -89,6 +89,15 @@ test('a flush invalidates everything', () => {
   assert.deepEqual(reader.received(), [{ push: ['invalidate', null] }]);
 });
 
+test('SWAPDB invalidates everything, unless it changes nothing', () => {
+  const { reader, test } = made();
+  reader.run('GET', 'a');
+  test.run('SWAPDB', 0, 0);
+  assert.deepEqual(reader.received(), []);
+  test.run('SWAPDB', 0, 1);
+  assert.deepEqual(reader.received(), [{ push: ['invalidate', null] }]);
+});
+
 test('the tracking table is cleared when the last client stops tracking', () => {
   const { reader, test } = made();
   reader.run('GET', 'a');
