@@ -380,6 +380,8 @@ hotkeys-top-k 0
 hotkeys-sampling-percentage 1
 hotkeys-window-seconds 1
 off-cpu-tracking yes
+config-rewrite-source-aware no
+io-threads-client-types all
 json-auto-create-deep-paths
 json-legacy-rdb-depth-limit
 maxclients-reserved 0

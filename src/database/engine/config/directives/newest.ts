@@ -20,6 +20,7 @@ export const newestDirectives = {
   backupdirname: { kind: 'text', default: 'backupdir', flags: ['hidden'] },
   'bitmap-default-roaring': off,
   'cluster-replica-priority': count,
+  'config-rewrite-source-aware': off,
   'forkless-infrastructure-enabled': off,
   'forkless-policy': {
     kind: 'enum',
@@ -35,6 +36,7 @@ export const newestDirectives = {
   'hotkeys-sampling-percentage': { ...count, default: 1, min: 1, max: 100 },
   'hotkeys-top-k': count,
   'hotkeys-window-seconds': { ...count, default: 1, min: 1, max: 300 },
+  'io-threads-client-types': { kind: 'text', default: 'all', flags: ['hidden', 'multi'] },
   /** Text, because 0.4.0 accepted any value. */
   'json-auto-create-deep-paths': noText,
   'json-legacy-rdb-depth-limit': noText,
