@@ -3,8 +3,11 @@
  *
  * (1) A volume outlives the build, so the search for such a directory ends at a mount point.
  * (2) A build needs a project. A container that has only the build's output has none around it.
+ * (3) `~/build/shop` is a project of its own, whatever the home directory contains. So is a Git
+ *     checkout anywhere. A `package.json` alone is not enough, because builds write those too.
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { canonicalPath } from '../../host/local-socket.ts';
 import { attempt } from '../../platforms/node/failures.ts';
@@ -16,7 +19,7 @@ const inProject = /^(?:build|dist|out)$/;
 /** `directory` is an absolute path, which need not exist. */
 export function refuseBuildOutput(directory: string): void {
   const paths = ancestorsOf(canonical(directory));
-  const at = paths.findIndex(isBuildOutput);
+  const at = paths.findIndex((path, i) => isBuildOutput(path, paths.slice(0, i)));
   if (at < 0 || paths.slice(0, at + 1).some(isMountPoint)) return;
   throw new Error(
     `${paths[0]} is inside the build directory ${paths[at]}, so the next build would delete the ` +
@@ -35,14 +38,20 @@ function ancestorsOf(path: string): string[] {
   return path === dirname(path) ? [] : [path, ...ancestorsOf(dirname(path))];
 }
 
-function isBuildOutput(path: string): boolean {
+/** `inner` are the directories from the database up to `path`. */
+function isBuildOutput(path: string, inner: readonly string[]): boolean {
   const name = basename(path);
-  const isProject = (one: string): boolean => exists(join(one, 'package.json'));
   // Next.js writes BUILD_ID into its directory, which the option `distDir` can rename.
   if (ofFramework.test(name) || exists(join(path, 'BUILD_ID'))) {
     return ancestorsOf(dirname(path)).some(isProject);
   }
-  return inProject.test(name) && isProject(dirname(path));
+  if (!inProject.test(name) || !isProject(dirname(path))) return false;
+  const isInHome = dirname(path) === attempt(() => canonical(homedir()));
+  return !inner.some((one) => isProject(one) && (isInHome || exists(join(one, '.git'))));
+}
+
+function isProject(path: string): boolean {
+  return exists(join(path, 'package.json'));
 }
 
 function isMountPoint(path: string): boolean {

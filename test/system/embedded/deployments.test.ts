@@ -35,6 +35,26 @@ test('a build directory is refused before anything is created in it', async (t) 
   await runOnce(join(image, '.output/data'), ['PING']);
 });
 
+test('a project of its own in a directory named build is accepted', async (t) => {
+  const [home, other] = [scratchDirectory(t), scratchDirectory(t)];
+  for (const name of ['HOME', 'USERPROFILE']) {
+    const before = process.env[name];
+    process.env[name] = home;
+    t.after(() => (before === undefined ? delete process.env[name] : (process.env[name] = before)));
+  }
+  for (const top of [home, other]) {
+    mkdirSync(join(top, 'build/shop'), { recursive: true });
+    for (const path of ['.', 'build/shop']) writeFileSync(join(top, path, 'package.json'), '{}');
+  }
+  for (const path of [join(home, 'build/data'), join(home, 'build/shop/dist/data'), join(other, 'build/shop/data')]) {
+    await assert.rejects(open(path), /inside the build directory/);
+  }
+  mkdirSync(join(other, 'build/shop/.git'));
+  for (const top of [home, other]) {
+    assert.equal(await runOnce(join(top, 'build/shop/data'), ['PING']), 'PONG');
+  }
+});
+
 const cannotMount = spawnSync('unshare', ['-rm', 'true']).status !== 0 && 'needs namespaces';
 
 test('a volume inside a build directory is accepted', { skip: cannotMount }, (t) => {
