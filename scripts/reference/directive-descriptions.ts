@@ -110,7 +110,7 @@ export const ownDirectives: Descriptions = {
   'raft-log-size':
     'A member takes a snapshot when its log has grown by this size, or by the size of its last snapshot if that is larger.',
   'cluster-bus-port-protected-mode':
-    'With `yes`, a cluster node refuses to start unless its cluster bus requires certificates, which takes `tls-cluster yes` and `tls-auth-clients yes`. Redis 8.12 defaults to `yes`. A cluster of Raft groups has no bus, and ignores this directive.',
+    'With `yes`, a cluster node refuses to start unless its cluster bus requires certificates, which takes `tls-cluster yes` and `tls-auth-clients yes`. Redis 8.12 defaults to `yes`. With a stated `no`, a node that has a password also admits [nodes that do not prove it](../operations/cluster.md#nodes-and-passwords). A cluster of Raft groups has no bus, and ignores this directive.',
   'cluster-announce-views':
     'Lets this node announce different addresses to clients in different networks. Each entry is `NETWORK/BITS=HOST[:PORT]`; separate entries with spaces. Use this directive behind NAT or Docker port mappings; see [Cluster](../operations/cluster.md).',
   activedefrag:

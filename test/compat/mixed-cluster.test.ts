@@ -40,12 +40,13 @@ async function nodeOf(t: TestContext, program: string, more: readonly string[]):
 async function clusterOf(t: TestContext, programs: readonly string[], ...more: readonly string[]) {
   const nodes: Node[] = [];
   for (const program of programs) nodes.push(await nodeOf(t, program, more));
-  const [first, ...others] = nodes;
+  const [first] = nodes;
   for (const [i, { peer }] of nodes.entries())
     await peer.text('CLUSTER', 'SET-CONFIG-EPOCH', `${i + 1}`);
   await first.peer.text('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
-  for (const { busPort, port } of others) {
-    await first.peer.text('CLUSTER', 'MEET', '127.0.0.1', `${port}`, `${busPort}`);
+  const own = nodes[programs.indexOf(starling)];
+  for (const { busPort, port } of nodes.filter((node) => node !== own)) {
+    await own.peer.text('CLUSTER', 'MEET', '127.0.0.1', `${port}`, `${busPort}`);
   }
   for (const { peer } of nodes) {
     await until('the cluster is up', async () => {
@@ -73,6 +74,46 @@ function serves({ peer }: Node): Promise<unknown> {
     return (await peer.run(['GET', key]))[0] === '$5\r\nvalue\r\n';
   });
 }
+
+async function manage(cli: readonly string[], ...words: readonly string[]): Promise<void> {
+  const args = [...cli.slice(1), '-a', password, '--cluster', ...words, '--cluster-yes'];
+  await promisify(execFile)(cli[0], args, { timeout: 60_000 });
+}
+
+const addressOf = ({ port }: Node): string => `127.0.0.1:${port}`;
+
+function knows({ peer }: Node, { id }: Node): Promise<unknown> {
+  return until('the node is known', async () => (await peer.text('CLUSTER', 'NODES')).includes(id));
+}
+
+test('redis-cli creates and extends a cluster that has a password', { skip: !redis }, async (t) => {
+  const nodes = await Promise.all([0, 1, 2, 3].map(() => nodeOf(t, starling, [])));
+  const cli = [redis.replace(/server$/, 'cli')];
+  await manage(cli, 'create', ...nodes.slice(0, 3).map(addressOf));
+  await manage(cli, 'add-node', addressOf(nodes[3]), addressOf(nodes[1]));
+  await knows(nodes[0], nodes[3]);
+});
+
+test('other servers join a cluster that has a password only when a member names them', {
+  skip: [valkey, redis, released].includes('') && 'a peer or the previous release is not set',
+}, async (t) => {
+  const [own] = await clusterOf(t, [starling]);
+  for (const program of [redis, valkey, released]) {
+    const node = await nodeOf(t, program, []);
+    const meets = async () => /meet_sent:[1-9]/.test(await node.peer.text('CLUSTER', 'INFO'));
+    await node.peer.text('CLUSTER', 'MEET', '127.0.0.1', `${own.port}`, `${own.busPort}`);
+    await until('the node has sent MEET', meets);
+    assert.doesNotMatch(await own.peer.text('CLUSTER', 'NODES'), new RegExp(`:${node.port}@`));
+    await own.peer.text('CLUSTER', 'MEET', '127.0.0.1', `${node.port}`, `${node.busPort}`);
+    await Promise.all([knows(own, node), knows(node, own)]);
+  }
+});
+
+test('the tool adds a Redis node to a cluster that has a password', { skip: !redis }, async (t) => {
+  const [[own], real] = await Promise.all([clusterOf(t, [starling]), nodeOf(t, redis, [])]);
+  await manage([process.execPath, cliPath], 'add-node', addressOf(real), addressOf(own));
+  await knows(own, real);
+});
 
 test('slots migrate atomically with requirepass and no masterauth', async (t) => {
   const [a, b] = await clusterOf(t, [starling, starling]);

@@ -18,9 +18,20 @@ const dotsBeforeWarning = 20;
 const busPortDistance = 10_000;
 
 /**
- * Makes `node` meet `member`. CLUSTER MEET needs an IP address, so a host name is resolved first.
+ * Makes `node` meet `member`. Redis and Valkey cannot prove a password to a Starling member, but
+ * admit any node, so the member meets them instead.
  */
 export async function meet(node: Member, member: Member): Promise<boolean> {
+  const isReversed = !(await isStarling(node)) && (await isStarling(member));
+  return isReversed ? sendMeet(member, node) : sendMeet(node, member);
+}
+
+async function isStarling({ link }: Member): Promise<boolean> {
+  return infoOf(await link.ask('INFO', 'server')).fields.has('starling_version');
+}
+
+/** CLUSTER MEET needs an IP address, so a host name is resolved first. */
+async function sendMeet(node: Member, member: Member): Promise<boolean> {
   const host = await resolve(member);
   const hasUsualBusPort = member.busPort === member.port + busPortDistance;
   const busPort = hasUsualBusPort ? [] : [member.busPort];

@@ -8,6 +8,7 @@ import { untilNul } from '../../database/engine/config/c-text.ts';
 import type { Context } from '../../database/engine/context.ts';
 import { fail, replyErrors, wrongArity } from '../../database/engine/reply-error.ts';
 import type { Session } from '../../database/engine/session.ts';
+import { proofOf } from './admission.ts';
 import type { Cluster } from './cluster.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { FanOut } from './fan-out/fan-out.ts';
@@ -319,9 +320,9 @@ function meet(ctx: Context, service: ClusterService): void {
   if (host === undefined || !isPort(port) || !isPort(busPort)) {
     fail(`ERR Invalid node address specified: ${text(2)}:${text(3)}`);
   }
-  const { members, settings } = service.cluster;
+  const { members, myself, settings } = service.cluster;
   const ports = settings.hasTls ? { port: 0, tlsPort: port } : { port, tlsPort: 0 };
-  service.run(() => members.meet({ host, ...ports, busPort }));
+  service.run(() => members.meet({ host, ...ports, busPort }, proofOf(ctx.session, myself.id)));
   reply.ok();
 }
 

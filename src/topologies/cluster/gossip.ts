@@ -40,7 +40,8 @@ export class Gossip {
       node.pingSentMs = cluster.nowMs;
     }
     const gossip = this.#choose(node).map((each) => this.#entryOf(each));
-    cluster.send(link, { is, gossip, extensions: this.#extensionsFor(node) });
+    const body = { is, gossip, extensions: this.#extensionsFor(node) };
+    cluster.send(link, is === 'meet' ? { ...body, proof: node?.meetProof ?? '' } : body);
   }
 
   /**

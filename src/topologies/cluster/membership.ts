@@ -128,7 +128,7 @@ export class Membership {
   // Handshakes.
 
   /** Starts a handshake with the node at `address`, unless one is already in progress. */
-  meet(address: NodeAddress): void {
+  meet(address: NodeAddress, proof = ''): void {
     const { host, busPort, port, tlsPort } = address;
     const isRunning = this.all.some(
       ({ address: known, isInHandshake }) =>
@@ -140,7 +140,7 @@ export class Membership {
     );
     if (isRunning) return;
     const flags = nodeFlags.handshake | nodeFlags.meet;
-    this.create(this.#cluster.randomId(), flags, address);
+    this.create(this.#cluster.randomId(), flags, address).meetProof = proof;
   }
 
   /** The handshake timeout. */

@@ -147,6 +147,8 @@ export class ClusterNode {
    * joined before our process started.
    */
   metMs = 0;
+  /** The proof of a password that our MEET to this node carries; see admission.ts. */
+  meetProof = '';
   /** When we last received any packet from it. */
   dataReceivedMs = 0;
   /** When it is this node's turn for another connection attempt (ticks.ts). */

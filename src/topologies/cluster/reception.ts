@@ -4,7 +4,7 @@
  * gossip.
  *
  * (1) We reply to a ping from an unknown node, but that node cannot change our view of the cluster
- *     unless it sends MEET.
+ *     unless it sends MEET. The server passes on only those that admission.ts accepts.
  * (2) Only a reply on the link that we opened can clear a node's PFAIL or FAIL flag. Packets on the
  *     link that the node opened only postpone our marking it as PFAIL.
  * (3) There are two connections to each node, so packets can arrive out of order.

@@ -229,7 +229,8 @@ function digestOf(rule: string, clear: string): string | undefined {
   return /^[0-9a-f]{64}$/.test(word) ? word : undefined;
 }
 
-function isSameDigest(a: string, b: string): boolean {
+/** Takes the same time wherever the two differ. */
+export function isSameDigest(a: string, b: string): boolean {
   let difference = 0;
   for (let i = 0; i < a.length; i++) difference |= a.charCodeAt(i) ^ b.charCodeAt(i);
   return difference === 0;

@@ -38,6 +38,7 @@ import {
   type Publication,
   type PublishType,
   packetTypes,
+  proofField,
   updateBytes,
   updateFields,
 } from './packet.ts';
@@ -101,7 +102,13 @@ export function decodePacket(bytes: Uint8Array): Packet | LightPacket | Unread {
   const body = isHeartbeatType(type)
     ? decodeHeartbeat(type, bytes, numberIn(bytes, frameFields.count), isExtended ? extensions : 0)
     : bodyOf(type, bytes);
-  return body === undefined ? 'broken' : { header, body };
+  if (body === undefined) return 'broken';
+  return { header, body: body.is === 'meet' ? withProof(body, bytes) : body };
+}
+
+function withProof(body: Heartbeat, bytes: Uint8Array): Heartbeat {
+  const proof = textOf(bytes, proofField.at, proofField.at + proofField.bytes);
+  return proof === '' ? body : { ...body, proof };
 }
 
 /**
@@ -323,11 +330,15 @@ function writePublication(body: Publication, bytes: Uint8Array, at: number): Uin
   return bytes;
 }
 
-function encodeHeartbeat({ extensions, gossip }: Heartbeat, begin: PacketAllocator): Uint8Array {
+function encodeHeartbeat(
+  { extensions, gossip, proof }: Heartbeat,
+  begin: PacketAllocator,
+): Uint8Array {
   const rows = extensions === undefined ? [] : rowsOf(extensions);
   const gossipEnd = headerBytes + gossip.length * gossipBytes;
   const length = rows.reduce((sum, row) => sum + row.length, gossipEnd - headerBytes);
   const bytes = begin(length);
+  if (proof !== undefined) writeLatin1(proof, bytes, proofField.at);
   writeNumber(bytes, frameFields.count.at, 2, gossip.length);
   writeNumber(bytes, frameFields.extensions.at, 2, rows.length);
   gossip.forEach((entry, i) => {

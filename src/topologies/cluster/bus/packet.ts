@@ -66,6 +66,9 @@ export const headerFields = {
   marks: u8(2253),
 } as const;
 
+/** In MEET, the sender's proof of a password; see ../admission.ts. Redis writes zeros here. */
+export const proofField = text(2225, 20);
+
 export const gossipBytes = 104;
 
 export const gossipFields = {
@@ -142,6 +145,8 @@ export interface Heartbeat {
   readonly gossip: readonly Gossip[];
   /** Undefined if the packet has no extension data. The receiver then keeps the values it has. */
   readonly extensions: Extensions | undefined;
+  /** See `proofField`. */
+  readonly proof?: string;
 }
 
 export interface Publication {

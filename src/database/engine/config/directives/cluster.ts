@@ -4,7 +4,12 @@ import { checkAnnouncedHost, checkHostname, checkNodeName, checkViews } from './
 
 export const clusterDirectives = {
   'cluster-enabled': { kind: 'bool', default: false, flags: ['immutable'] },
-  'cluster-bus-port-protected-mode': { kind: 'bool', default: false, flags: ['hidden'] },
+  'cluster-bus-port-protected-mode': {
+    kind: 'bool',
+    default: false,
+    differsIfGiven: true,
+    flags: ['hidden'],
+  },
   'cluster-config-file': { kind: 'text', default: 'nodes.conf', flags: ['immutable'] },
   'cluster-databases': { kind: 'integer', default: 1, min: 1, flags: ['hidden', 'immutable'] },
   'cluster-node-timeout': { kind: 'integer', default: 15000, max: int64Max },
