@@ -129,11 +129,11 @@ const skip = spawnSync('unshare', [...apart, 'true']).status !== 0 && 'needs nam
 test("the presets refuse a hard-coded address, but not a test's own server", { skip }, () => {
   // `test/package` runs the preset in the latest Vitest.
   const packages = { ...latest, iovalkey: 'iovalkey', redis4: 'redis4', vitest: 'vitest3' };
-  const directory = project('presets', packages, []);
+  const directory = project('presets', { ...packages, '@upstash/redis': '@upstash/redis' }, []);
   cpSync(join(samples, 'presets'), directory, { recursive: true });
   const warned = (...args: readonly string[]): string[] => {
     const output = run(directory, 'unshare', ...apart, process.execPath, ...args);
-    const warnings = output.matchAll(/STARLING_REAL_CONNECTION\].* at (\S+), .*REDIS_URL/g);
+    const warnings = output.matchAll(/STARLING_REAL_CONNECTION\].* at (\S+), .*env\.REDIS_URL/g);
     return [...warnings].map(([, address]) => address);
   };
   const jest = [join(libraries, 'jest', 'bin', 'jest.js'), '--env=starling/jest', '--no-cache'];
@@ -145,6 +145,7 @@ test("the presets refuse a hard-coded address, but not a test's own server", { s
       ...hard.map((host) => `${host}:6379`),
       '192.0.2.1:6380',
       'localhost:40000',
+      '127.0.0.1:40001',
     ]);
   }
   assert.deepEqual(warned(...jest, timeout, 'own-server'), []);
@@ -199,6 +200,12 @@ test("clients of a test's own real server keep using it beside the drop-in", () 
   const output = run(directory, process.execPath, 'real-server.mjs');
   assert.match(output, /^real real real null\n.*STARLING_REAL_CONNECTION.*createMultiDbClient/);
   assert.equal(output.match(/STARLING_REAL_CONNECTION/g)?.length, 1);
+});
+
+test('under intercept, open() and the clients of its database see the same data', () => {
+  const directory = project('open', latest, ['node/open.mjs']);
+  const output = run(directory, process.execPath, '--require', 'starling/intercept', 'open.mjs');
+  assert.equal(output, `${'same same\n'.repeat(4)}0\n`);
 });
 
 test('a script exits by itself, but not while a command waits for its timeout or a near expiry', () => {

@@ -6,8 +6,9 @@
  * (2) No message contains the URL, which may have a password.
  */
 import { once } from 'node:events';
-import { connect, isIP, type Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { delayMsMax } from '../../common/platform/clock.ts';
+import { ownClient } from '../../host/in-process/client-options.ts';
 import {
   clearInterval,
   clearTimeout,
@@ -144,9 +145,10 @@ export class RemoteDatabase extends Caller implements Database {
 
   async #attempt(): Promise<Socket> {
     const { host, isTls, port } = this.#endpoint;
+    const options = { host, port, [ownClient]: true };
     const socket = isTls
-      ? process.getBuiltinModule('node:tls').connect({ host, port, ...serverNameOf(host) })
-      : connect({ host, port });
+      ? process.getBuiltinModule('node:tls').connect({ ...options, ...serverNameOf(host) })
+      : process.getBuiltinModule('node:net').connect(options);
     socket.setNoDelay().setKeepAlive(true, keepAliveMs).unref();
     const giveUp = (): void => void socket.destroy(new Error('The connection timed out'));
     const timer = setTimeout(giveUp, Math.min(this.#timeoutMs, attemptMsMax)).unref();

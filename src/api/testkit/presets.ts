@@ -111,10 +111,11 @@ interface VitestContext {
 export async function setUpVitest(
   beforeEach: (hook: (context: VitestContext) => Promise<void>) => void,
 ): Promise<LiveServer> {
+  // This comes first, so that it sees the preset's server listen.
+  watchConnections(globalThis);
   const known = Reflect.get(globalThis, presetKey) as Preset | undefined;
   const preset = known ?? (await Preset.start(globalThis));
   preset.exportTo(globalThis);
-  watchConnections(globalThis);
   beforeEach(async ({ onTestFinished, task }) => {
     onTestFinished(async () => {
       const report = task.result?.state === 'fail' ? preset.report : '';

@@ -3,19 +3,21 @@
  * own at a hard-coded port 6379. A FLUSHDB of the test would empty that server.
  *
  * (1) A connection counts if it goes to port 6379 or begins with a RESP request, whichever library
- *     makes it. It is closed before any request is sent, unless the tests have started its server
- *     or STARLING_REAL_SERVERS names it.
+ *     makes it. It is closed before any request is sent, unless Starling has started its server,
+ *     that server descends from the runner, or STARLING_REAL_SERVERS names it.
  * (2) The decision is made when the connection is established, because a client may be created
  *     before the test starts its server.
  * (3) The state is kept on Node's `net` module, which all sandboxes and copies of this package
  *     share.
+ * (4) Upstash's client uses `fetch`, whose connections are shared and may use HTTP/2. Its requests
+ *     are recognized by their headers instead.
  */
 import type { Server, Socket } from 'node:net';
 import { isDatabaseSocket } from '../../host/local-socket.ts';
-import { ephemeralPortMin, isStartedByTests, redisPort } from './own-servers.ts';
+import { descendsFromRunner } from './own-servers.ts';
 
 interface Watch {
-  /** The local ports and socket paths that are known to belong to the tests. */
+  /** The local ports and socket paths of the servers that this process has started. */
   readonly own: Set<number | string>;
   readonly intended: Set<string>;
   /** Undefined between test files. */
@@ -24,9 +26,11 @@ interface Watch {
 
 interface TestFile {
   /** Jest gives each file a copy of the environment. */
-  readonly scope: { readonly process: Pick<NodeJS.Process, 'env'> };
+  readonly scope: { readonly process: Pick<NodeJS.Process, 'env'>; fetch?: typeof fetch };
   /** The addresses that the file was warned of. */
   readonly warned: Set<string>;
+  /** The ports and paths whose servers descend from the runner. */
+  readonly descendants: Set<number | string>;
 }
 
 interface Target {
@@ -38,23 +42,32 @@ interface Target {
 
 const watchKey = Symbol.for('starling.strayConnections.2');
 const loopback = /^(?:localhost|(?:::ffff:)?127\.[\d.]+|0\.0\.0\.0|\[?::1?\]?)$/i;
-/** Tests that run in a container reach the other containers through such an address. */
-const privateAddress = /^(?:10|172\.(?:1[6-9]|2\d|3[01])|192\.168)\./;
+const fetchKey = Symbol.for('starling.strayRequests');
+const inheritedPortsMax = 100;
+const redisPort = 6379;
+const portsOfSchemes: Readonly<Record<string, number>> = { http: 80, https: 443 };
+const code = 'STARLING_REAL_CONNECTION';
 const request = /^\*\d+\r\n(?:\$|$)/;
 
 /** Watches the connections of a test file. Returns a function that ends this. */
 export function watchConnections(scope: TestFile['scope']): () => void {
   const watch = installed() ?? install();
-  const file = { scope, warned: new Set<string>() };
+  const file = { scope, warned: new Set<string>(), descendants: new Set<number | string>() };
   watch.file = file;
+  guardFetch(scope, watch);
   return () => {
     if (watch.file === file) watch.file = undefined;
   };
 }
 
-/** For a server on another thread, whose sockets this thread does not see. */
+/**
+ * For a server on another thread, whose sockets this thread does not see. The workers of a runner
+ * inherit the variable from its global set-up.
+ */
 export function noteOwnPort(port: number): void {
   installed()?.own.add(port);
+  const ports = new Set(process.env.STARLING_OWN_PORTS?.split(',')).add(String(port));
+  process.env.STARLING_OWN_PORTS = [...ports].slice(-inheritedPortsMax).join();
 }
 
 /** Exempts the next connection to this address, as for `server.load('redis://localhost:6379')`. */
@@ -68,7 +81,7 @@ function installed(): Watch | undefined {
 
 function install(): Watch {
   const net = process.getBuiltinModule('node:net');
-  const watch: Watch = { own: new Set(portsOfLab()), intended: new Set(), file: undefined };
+  const watch: Watch = { own: new Set(inheritedPorts()), intended: new Set(), file: undefined };
   Object.defineProperty(net, watchKey, { value: watch });
   net.Server.prototype.listen = new Proxy(net.Server.prototype.listen, {
     apply(listen, server: Server, args) {
@@ -91,12 +104,16 @@ function install(): Watch {
   return watch;
 }
 
-/** The ports of `starling-lab run`, which is older than the runner that it starts. */
-function portsOfLab(): number[] {
-  const { REDIS_NODES, REDIS_PORT, REDIS_SENTINELS, STARLING_CONTROL_PORT } = process.env;
-  if (STARLING_CONTROL_PORT === undefined) return [];
-  const addresses = [REDIS_NODES, REDIS_PORT, REDIS_SENTINELS, STARLING_CONTROL_PORT].join();
-  return addresses.split(',').map((address) => Number(address.replace(/^.*:/, '')));
+/** The ports of `noteOwnPort` in a parent process, and those of `starling-lab run`. */
+function inheritedPorts(): number[] {
+  const { env } = process;
+  const ofLab = [env.REDIS_NODES, env.REDIS_PORT, env.REDIS_SENTINELS, env.KV_REST_API_URL];
+  const isInLab = env.STARLING_CONTROL_PORT !== undefined;
+  const addresses = [env.STARLING_OWN_PORTS, env.STARLING_CONTROL_PORT, ...(isInLab ? ofLab : [])];
+  return addresses
+    .join()
+    .split(',')
+    .map((address) => Number(address.replace(/^.*:/, '')));
 }
 
 /** Reads the arguments of `Socket.connect`. */
@@ -136,44 +153,77 @@ function guard(socket: Socket, target: Target, watch: Watch): void {
 
 /** Returns true if it has closed the socket. */
 function refuse(socket: Socket, target: Target, watch: Watch): boolean {
+  const { localAddress, remoteAddress = '' } = socket;
+  const isLocal = loopback.test(remoteAddress) || remoteAddress === localAddress;
+  const advice = "process.env.REDIS_URL, or load Starling's intercept module instead of the preset";
+  const message = refusalOf(target, watch, { advice, isLocal });
+  if (message !== undefined) socket.destroy(Object.assign(new Error(message), { code }));
+  return message !== undefined;
+}
+
+/** See (4). The refusal is a response, because the client would retry after an exception. */
+function guardFetch(scope: TestFile['scope'], watch: Watch): void {
+  const { fetch: real } = scope;
+  if (real === undefined || fetchKey in real) return;
+  const guarded: typeof fetch = async (input, options) => {
+    if (!isFromUpstash(options?.headers)) return real(input, options);
+    const url = new URL(String(input));
+    const [host, port] = [
+      url.hostname,
+      Number(url.port) || portsOfSchemes[url.protocol.slice(0, -1)],
+    ];
+    const target = { host, port, path: undefined, name: `${host}:${port}` };
+    const advice = 'process.env.UPSTASH_REDIS_REST_URL, as Redis.fromEnv() does';
+    const error = refusalOf(target, watch, { advice, isLocal: loopback.test(host) });
+    if (error === undefined) return real(input, options);
+    return Response.json({ error: `${code}: ${error}` }, { status: 403 });
+  };
+  scope.fetch = Object.assign(guarded, real, { [fetchKey]: true });
+}
+
+/** Upstash's other services get only the telemetry header, with their own package's name. */
+function isFromUpstash(headers: RequestInit['headers']): boolean {
+  return Object.entries(headers ?? {}).some(([name, value]) => {
+    return /^upstash-(?:encoding:|sync-token:|telemetry-sdk:.*@upstash\/redis)/i.test(
+      `${name}:${value}`,
+    );
+  });
+}
+
+/** Returns the error message, or undefined if the test may use the server. */
+function refusalOf(
+  target: Target,
+  watch: Watch,
+  { advice, isLocal }: { readonly advice: string; readonly isLocal: boolean },
+): string | undefined {
   const { file } = watch;
-  const { name } = target;
-  if (file === undefined || isNamed(target, file) || isOwn(socket, target, watch)) return false;
-  const error = new Error(
+  const { name, path } = target;
+  if (file === undefined || isNamed(target, file)) return undefined;
+  if ((isLocal || path !== undefined) && isOwn(target, watch, file)) return undefined;
+  const message =
     `The test may not use the server at ${name}, whose data it could change or delete. Give the ` +
-      "client process.env.REDIS_URL, or load Starling's intercept module instead of the preset. " +
-      `To allow that server, set STARLING_REAL_SERVERS=${name}`,
-  );
-  const code = 'STARLING_REAL_CONNECTION';
+    `client ${advice}. To allow that server, set STARLING_REAL_SERVERS=${name}`;
   // A client may retry in silence until the test times out.
-  if (!file.warned.has(name)) process.emitWarning(error.message, { code });
+  if (!file.warned.has(name)) process.emitWarning(message, { code });
   file.warned.add(name);
-  socket.destroy(Object.assign(error, { code }));
-  return true;
+  return message;
 }
 
 function isNamed({ host, name, port }: Target, { scope }: TestFile): boolean {
   return (scope.process.env.STARLING_REAL_SERVERS ?? '').split(',').some((entry) => {
     const given = entry.trim();
-    const [, itsHost = '', itsPort = redisPort] =
-      /^(?:\w+:\/\/)?(?:.*@)?(\[.*\]|[^:/]+)(?::(\d+))?(?:\/.*)?$/.exec(given) ?? [];
+    const [, scheme = '', itsHost = '', itsPort = portsOfSchemes[scheme] ?? redisPort] =
+      /^(?:(\w+):\/\/)?(?:.*@)?(\[.*\]|[^:/]+)(?::(\d+))?(?:\/.*)?$/.exec(given) ?? [];
     const isSameHost = itsHost === host || (loopback.test(itsHost) && loopback.test(host));
     return given === name || (isSameHost && Number(itsPort) === port);
   });
 }
 
-function isOwn(
-  { localAddress, remoteAddress = '' }: Socket,
-  target: Target,
-  watch: Watch,
-): boolean {
-  const { path, port } = target;
+function isOwn({ path, port }: Target, { own }: Watch, { descendants }: TestFile): boolean {
   // The socket of an embedded database leads to a directory that the test has opened.
   if (path !== undefined && isDatabaseSocket(path)) return true;
-  if (path === undefined && !loopback.test(remoteAddress) && remoteAddress !== localAddress) {
-    return privateAddress.test(remoteAddress) && port >= ephemeralPortMin;
-  }
   const at = path ?? port;
-  if (!watch.own.has(at) && isStartedByTests(at)) watch.own.add(at);
-  return watch.own.has(at);
+  if (own.has(at) || descendants.has(at)) return true;
+  if (descendsFromRunner(at)) descendants.add(at);
+  return descendants.has(at);
 }

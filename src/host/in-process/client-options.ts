@@ -56,7 +56,11 @@ export function connectorFor<Options>(open: OpenSocket<Options>): new (options: 
  */
 export const socketOpener = Symbol.for('starling.socketOpener');
 
-type Open = OpenSocket<never>;
+/** Marks the options with which `open` connects to a server, for `starling/intercept`. */
+export const ownClient = Symbol.for('starling.ownClient');
+
+/** Undefined leaves the socket to the network. */
+type Open = (options: never, start?: Promise<unknown>) => InProcessSocket | undefined;
 
 /** Leaves a socket to the network, and learns if it connects. */
 export interface RealRoute {
@@ -77,7 +81,7 @@ let route: ((options: object) => Open | RealRoute | undefined) | undefined;
 let openNext: Open | undefined;
 
 /** Returns the part of node-redis's `socket` option that selects `open`. */
-export function socketOptionsFor<Options>(open: (options: Options) => object): object {
+export function socketOptionsFor<Options>(open: (options: Options) => unknown): object {
   wrapAll();
   return { [socketOpener]: open };
 }

@@ -13,9 +13,13 @@
  *     empty one. A socket does not reveal its client, so (2) spares that server's address.
  */
 import { EventEmitter } from 'node:events';
-import { type RealRoute, routeSockets } from '../../../host/in-process/client-options.ts';
+import {
+  ownClient,
+  type RealRoute,
+  routeSockets,
+} from '../../../host/in-process/client-options.ts';
 import type { Address } from './address.ts';
-import type { Servers } from './servers.ts';
+import { isEmbedded, type Servers } from './servers.ts';
 
 /** The name of a drop-in module. `ioredis` includes iovalkey. */
 type Library = 'ioredis' | 'redis';
@@ -96,14 +100,15 @@ export class Interception {
   }
 
   /** See (2). */
-  static #route(address: Address): Servers['openSocket'] | RealRoute | undefined {
+  static #route(address: Address): Servers['routeSocket'] | RealRoute | undefined {
     const realm = realms.get(rootOf(address));
-    if (realm === undefined) return undefined;
+    if (realm === undefined || isEmbedded(address)) return undefined;
+    if (ownClient in address && realm.#active.size > 0) return realm.#servers.routeSocket;
     const library = libraryIn(callersOf(Interception.#route));
     if (library === undefined) return undefined;
     const name = address.path ?? `${address.host ?? 'localhost'}:${address.port}`;
     if (realm.#realServers.has(name)) return undefined;
-    if (realm.covers(library)) return realm.#servers.openSocket;
+    if (realm.covers(library)) return realm.#servers.routeSocket;
     if (realm.#servers.looksTemporary(address))
       return { connected: () => realm.#realServers.add(name) };
     realm.#warn(library, name);

@@ -11,7 +11,7 @@ import {
 import { applyMockOptions } from './mock-options.ts';
 import { addedExports, realmOf, type TestScope } from './realm.ts';
 import { replaceMethods } from './replace-methods.ts';
-import { type Servers, selectedBy } from './servers.ts';
+import { isEmbedded, type Servers, selectedBy } from './servers.ts';
 
 export function dropInIoredis(Real: Package, scope: TestScope): object {
   const realm = realmOf(scope);
@@ -54,6 +54,7 @@ export function ioredisInterceptor(servers: Servers, Real?: Package): Intercepto
 const connectors = new WeakMap<Servers, object>();
 
 function redirect(client: Client, servers: Servers): void {
+  if (isEmbedded(client.options)) return;
   const Connector = connectors.get(servers) ?? connectorFor(servers.openSocket);
   connectors.set(servers, Connector);
   const { data, ...options } = client.options;

@@ -94,7 +94,7 @@ function inMemory(options: Options | undefined, scope: Scope): Options {
     ...options,
     socket: {
       ...options?.socket,
-      ...(selectedBy(options?.socket ?? {}) === undefined && socketOptionsFor(servers.openSocket)),
+      ...(selectedBy(options?.socket ?? {}) === undefined && socketOptionsFor(servers.routeSocket)),
     },
     // The handshake for maintenance notifications looks up the host name.
     ...{ maintNotifications: 'disabled' },
@@ -156,12 +156,12 @@ function redirectSocket(socket: Socket, servers: Servers): void {
   const { connect, emit } = socket;
   replaceMethods(socket, {
     connect(): unknown {
-      if (!socket.isOpen) routeNextSocket(servers.openSocket);
+      if (!socket.isOpen) routeNextSocket(servers.routeSocket);
       return connect.call(socket);
     },
     emit(...args: unknown[]): unknown {
       const result = emit.apply(socket, args);
-      if (args[0] === 'reconnecting' && socket.isOpen) routeNextSocket(servers.openSocket);
+      if (args[0] === 'reconnecting' && socket.isOpen) routeNextSocket(servers.routeSocket);
       return result;
     },
   });

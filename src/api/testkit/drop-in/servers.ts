@@ -6,6 +6,7 @@
  * (2) A server accepts any credentials until the test sets a password or creates that user.
  * (3) The options `ioredis` and `nodeRedis` of a server in memory select that server, whatever
  *     address they contain. No address leads to a fork, or to a server from `startServer`.
+ * (4) The socket of an embedded database stays real, so that its clients see the data of `open`.
  */
 import { resolve } from 'node:path';
 import { isModuleFile } from '../../../common/platform/module-loader.ts';
@@ -13,6 +14,7 @@ import { socketOpener } from '../../../host/in-process/client-options.ts';
 import { InProcessNetwork } from '../../../host/in-process/network.ts';
 import { RunQueue } from '../../../host/in-process/run-queue.ts';
 import { InProcessSocket } from '../../../host/in-process/socket.ts';
+import { isDatabaseSocket } from '../../../host/local-socket.ts';
 import { moduleObjects } from '../../../host/options/check.ts';
 import { backgroundTimer, setImmediate } from '../../../platforms/node/timers.ts';
 import { OwnRequests } from '../../../server/own-requests.ts';
@@ -66,6 +68,13 @@ export class Servers {
     this.#noticeNewFileIn(started.server, ['load', 'restore', 'snapshot', 'fork']);
     return started;
   }
+
+  /** Like `openSocket`, but returns undefined for (4). */
+  readonly routeSocket = (
+    address: Address,
+    start?: Promise<unknown>,
+  ): InProcessSocket | undefined =>
+    isEmbedded(address) ? undefined : this.openSocket(address, start);
 
   readonly openSocket = (address: Address, start?: Promise<unknown>): InProcessSocket => {
     if (applies(this.#refusing, keyOf(address))) return refusedSocket(address, start);
@@ -191,6 +200,11 @@ export function selectedBy(address: Address): DropInServer | undefined {
   const server = nodesInMemory.get(address.Connector ?? address[socketOpener] ?? address);
   if (!(server instanceof LiveServer) || server.world.memory === undefined) return undefined;
   return { server, transport: server.world.memory };
+}
+
+/** See (4). */
+export function isEmbedded({ path }: Address): boolean {
+  return typeof path === 'string' && isDatabaseSocket(path);
 }
 
 function acceptAnyLogin({ engine }: Server): void {

@@ -84,6 +84,7 @@ export function startThreaded(options: StartServerOptions): Promise<ThreadedServ
   if (others.keepsProcess !== true && (others.port ?? 0) === 0) worker.unref();
   return held(remote.started).then((server) => {
     noteOwnPort(server.port);
+    if (others.rest) noteOwnPort(Number(new URL(server.rest.url).port));
     return server;
   });
 }

@@ -2,6 +2,7 @@
 const { spawn } = require('node:child_process');
 const { once } = require('node:events');
 const { Socket } = require('node:net');
+const { Redis: Upstash } = require('@upstash/redis');
 const { Redis } = require('ioredis');
 const Valkey = require('iovalkey');
 const { startServer } = require('starling');
@@ -57,4 +58,16 @@ test('connections that are intended', async () => {
   const child = spawn(process.execPath, ['-e', code]);
   await once(child.stdout, 'data');
   await ping(new Redis(7000)).finally(() => child.kill());
+});
+
+test('a server that starts beside the runner must be named, also for REST', async () => {
+  const { rest, url } = await (await fetch('http://127.0.0.1:8000')).json();
+  const { UPSTASH_REDIS_REST_TOKEN: token, UPSTASH_REDIS_REST_URL: ownUrl } = process.env;
+  const upstash = (options) => new Upstash({ ...options, retry: false });
+  expect(await upstash({ url: ownUrl, token }).ping()).toBe('PONG');
+  await expectRefused(new Redis(url));
+  await expect(upstash(rest).flushdb()).rejects.toThrow(refusal);
+  process.env.STARLING_REAL_SERVERS = [url, rest.url].join();
+  await ping(new Redis(url));
+  expect(await upstash(rest).ping()).toBe('PONG');
 });
