@@ -148,7 +148,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     name: 'a deleted user keeps its connections',
     about: 'U2 of the simulator',
     file: 'database/engine/acl/acl.ts',
-    text: 'if (session.user !== user) continue; session.user = this.users.default;',
+    text: 'if (session.user !== user) continue; session.user = new User(defaultName, this.users);',
     by: 'if (session.user !== user || !session.isClosed) continue;',
   },
   {

@@ -73,8 +73,10 @@ export function nodeDisk(
     },
     unlinkNow: (path) => replacing.retryNow(() => attemptVoid(() => fs.unlinkSync(at(path)))),
     setModifiedNow: (path, ms) => attemptVoid(() => fs.utimesSync(at(path), new Date(), ms / 1000)),
-    mkdir: (path, done, mode = directoryMode) => fs.mkdir(textIfUnicode(at(path)), mode, answerVoid(done)),
-    mkdirNow: (path, mode = directoryMode) => attemptVoid(() => fs.mkdirSync(textIfUnicode(at(path)), mode)),
+    mkdir: (path, done, mode = directoryMode) =>
+      fs.mkdir(textIfUnicode(at(path)), mode, answerVoid(done)),
+    mkdirNow: (path, mode = directoryMode) =>
+      attemptVoid(() => fs.mkdirSync(textIfUnicode(at(path)), mode)),
     rmdir: (path, done) => fs.rmdir(textIfUnicode(at(path)), answerVoid(done)),
     syncDirectory: (path, done) => syncDirectory(at(path), done),
     syncDirectoryNow: (path) => syncDirectoryNow(at(path)),

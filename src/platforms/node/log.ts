@@ -18,7 +18,9 @@ export function nodeLog(directory: WorkingDirectory = processDirectory): Log {
       const failed =
         next === ''
           ? undefined
-          : attemptVoid(() => appendFileSync(textIfUnicode(directory.at(next)), '', { mode: fileMode }));
+          : attemptVoid(() =>
+              appendFileSync(textIfUnicode(directory.at(next)), '', { mode: fileMode }),
+            );
       if (failed === undefined) path = next;
       return failed;
     },

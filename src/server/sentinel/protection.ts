@@ -3,10 +3,11 @@
  * other Sentinels must be able to connect, so only the commands that change the Sentinel are
  * refused, and only to a remote client that needed no password.
  */
+
+import { asciiLower } from '../../common/base/ascii.ts';
 import type { CommandDefinition } from '../../database/engine/command.ts';
 import type { Context } from '../../database/engine/context.ts';
 import { fail } from '../../database/engine/reply-error.ts';
-import { asciiLower } from '../../common/base/ascii.ts';
 
 const always = (): boolean => true;
 

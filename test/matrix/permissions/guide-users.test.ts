@@ -47,7 +47,11 @@ test('the Sentinel user runs a planned and an automatic failover', () => {
     ],
     ...['down-after-milliseconds m 1000', 'failover-timeout m 3000'],
   ].map((line) => `sentinel ${line}\n`);
-  putFile(platform, '/sentinel.conf', latin1Bytes(`port 6379\nprotected-mode no\n${lines.join('')}`));
+  putFile(
+    platform,
+    '/sentinel.conf',
+    latin1Bytes(`port 6379\nprotected-mode no\n${lines.join('')}`),
+  );
   start({
     platform,
     args: ['/sentinel.conf', '--sentinel'],

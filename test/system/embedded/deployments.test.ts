@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { until } from '../../until.ts';
@@ -37,16 +38,21 @@ test('a build directory is refused before anything is created in it', async (t) 
 
 test('a project of its own in a directory named build is accepted', async (t) => {
   const [home, other] = [scratchDirectory(t), scratchDirectory(t)];
-  for (const name of ['HOME', 'USERPROFILE']) {
-    const before = process.env[name];
-    process.env[name] = home;
-    t.after(() => (before === undefined ? delete process.env[name] : (process.env[name] = before)));
-  }
+  const name = process.platform === 'win32' ? 'USERPROFILE' : 'HOME';
+  const before = homedir();
+  process.env[name] = home;
+  t.after(() => {
+    process.env[name] = before;
+  });
   for (const top of [home, other]) {
     mkdirSync(join(top, 'build/shop'), { recursive: true });
     for (const path of ['.', 'build/shop']) writeFileSync(join(top, path, 'package.json'), '{}');
   }
-  for (const path of [join(home, 'build/data'), join(home, 'build/shop/dist/data'), join(other, 'build/shop/data')]) {
+  for (const path of [
+    join(home, 'build/data'),
+    join(home, 'build/shop/dist/data'),
+    join(other, 'build/shop/data'),
+  ]) {
     await assert.rejects(open(path), /inside the build directory/);
   }
   mkdirSync(join(other, 'build/shop/.git'));

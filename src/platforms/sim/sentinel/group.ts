@@ -237,7 +237,13 @@ export class Group {
       'sentinel announce-hostnames yes',
       `sentinel announce-ip w${sentinel + 1}`,
     ];
-    return [`port ${sentinelPort}`, 'protected-mode no', ...(this.plan.usesNames ? names : []), ...lines, ''].join('\n');
+    return [
+      `port ${sentinelPort}`,
+      'protected-mode no',
+      ...(this.plan.usesNames ? names : []),
+      ...lines,
+      '',
+    ].join('\n');
   }
 
   until(isTrue: () => boolean, limitUs: number = timeoutUs): void {
