@@ -138,8 +138,9 @@ function programCode(locator: string, script: string, unpacker: string): Plugin 
     import { Worker } from 'node:worker_threads';
     const unpacker = ${JSON.stringify(unpacker)};
     const findPacked = async () => ({ ...(await locate()), name: '${script}' });
-    export async function startThread(options) {
-      const workerData = { ...options.workerData, packed: await findPacked() };
+    export const startThread = async (options) => threadWith(await findPacked(), options);
+    function threadWith(packed, options) {
+      const workerData = { ...options.workerData, packed };
       // Some bundlers treat the first argument of "new Worker" as a file to bundle.
       const code = 'const unpacker = ' + unpacker + ${JSON.stringify(threadStart)};
       return Reflect.construct(Worker, [code, { ...options, eval: true, workerData }]);
@@ -149,7 +150,10 @@ function programCode(locator: string, script: string, unpacker: string): Plugin 
       // Some bundlers also analyze calls of "createRequire".
       const load = Reflect.apply(createRequire, undefined, [process.execPath]);
       const { unpack } = runInThisContext(unpacker)(load);
-      return (loaded ??= findPacked().then((packed) => unpack(packed, load)));
+      return (loaded ??= findPacked().then(async (packed) => ({
+        ...(await unpack({ ...packed }, load)),
+        startThreadNow: (options) => threadWith(packed, options),
+      })));
     }`;
   return {
     name: 'code of the server',

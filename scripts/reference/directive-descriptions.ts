@@ -30,6 +30,8 @@ export const ownDirectives: Descriptions = {
     'The number of seconds between uploads of the change log, which records the writes between snapshots. Point-in-time recovery needs the change log. 0 disables the change log.',
   'backup-changes-keep-days':
     'The number of days for which the change log (the record of writes between snapshots) is kept. Point-in-time recovery can go back this far.',
+  'backup-take-over':
+    'If a server restores its own backup at start-up while another server still writes to it, make that server refuse writes and upload the rest. Without this, the new server refuses to start. See [deploying on a new disk](../operations/backups.md#deploying-on-a-new-disk).',
   'backup-recipients':
     'Public keys in the format of the `age` encryption tool, separated by spaces. Backups are encrypted so that any one of the matching secret keys can restore them.',
   'backup-s3-access-key':

@@ -110,7 +110,7 @@ const snapshots: Field[] = [
 const backups: Field[] = [
   [
     'backup_health',
-    '`ok` if backups are working and are recent, and `err` if not. The value is `pending` until the first backup exists. It is `unknown` on a primary that delegates backups to a replica and cannot check those backups',
+    '`ok` if backups are working, are recent and can be restored without a choice, and `err` if not. The value is `pending` until the first backup exists. It is `unknown` on a primary that delegates backups to a replica and cannot check those backups',
   ],
   ['backup_error', 'The reason why `backup_health` is `err`'],
   [

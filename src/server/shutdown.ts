@@ -23,7 +23,7 @@ import type { RunEnd } from '../database/persistence/restart/record.ts';
 import { requestFailover } from './cluster/shutdown-failover.ts';
 import { onOtherSignals } from './other-signals.ts';
 import type { Server } from './server.ts';
-import { awaitFirstSnapshot } from './services/backup/shutdown-waits.ts';
+import { awaitSnapshot } from './services/backup/shutdown-waits.ts';
 
 const signals = ['SIGTERM', 'SIGINT'] as const;
 type ShutdownSignal = (typeof signals)[number];
@@ -246,7 +246,7 @@ export class Shutdown {
       if (snapshots.running === 'raft') snapshots.cancel();
       saving.whenIdle(() => snapshots.whenIdle(() => this.#save(options)));
     };
-    awaitFirstSnapshot(this.#server, (waitedMs) => backups.finish(save, waitedMs));
+    awaitSnapshot(this.#server, (waitedMs) => backups.finish(save, waitedMs));
   }
 
   /** Returns false if no shutdown is pending. */

@@ -51,7 +51,7 @@ describe('a hung backup mount', { concurrency: 4 }, () => {
     const writer = await Client.connect(t, second.port);
     assert.equal(await writer.run('GET', 'count'), count);
     daemon.kill('SIGCONT');
-    // On its new port, the server stands by for the first one until a change is overdue.
+    // The first server could not say that it had stopped, so the second waits for its answer.
     await until('the server takes over the backups', async () => {
       await writer.run('INCR', 'count');
       return second.program.output.includes('Backup started');

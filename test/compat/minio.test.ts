@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { Failure } from '../../src/common/platform/failure.ts';
 import { nodePlatform } from '../../src/platforms/node/platform.ts';
 import { certificate } from '../../src/platforms/node/tls.testing.ts';
@@ -18,6 +19,7 @@ import { S3Client, type S3Request } from '../../src/server/services/backup/s3/cl
 import { freePort } from '../system/ports.ts';
 import { Client, Program, scratchDirectory, startServer } from '../system/program.ts';
 import { until } from '../until.ts';
+import { blocksFor } from './manual/blocks.ts';
 
 const minio = process.env.STARLING_MINIO ?? '';
 const skip = minio === '' && 'STARLING_MINIO is not set';
@@ -95,6 +97,7 @@ const rootKeys = { AWS_ACCESS_KEY_ID: user, AWS_SECRET_ACCESS_KEY: password };
 const common = ['--enable-debug-command', 'yes', '--save', '', '--rdbcompression', 'no'];
 const backingUp = (prefix: string): string[] => [
   ...[...common, '--backup-to', `s3://backups/${prefix}`, '--backup-name', 'one'],
+  ...['--backup-changes-every', '0'],
 ];
 
 async function runTool(environment: Variables, ...args: string[]): Promise<string> {
@@ -159,7 +162,8 @@ async function indexedPruning(t: TestContext, bucket: Bucket): Promise<void> {
   const entry = `.index/${stamp(times[0] + 1)}_${stamp(times[1])}`;
   const first = await startServer(t, backingUp('aged'), options);
   await until(async () => (await list()).includes(entry));
-  first.program.signal('SIGKILL');
+  first.program.signal('SIGTERM');
+  await first.program.end();
   const keepOne = ['hourly', 'daily', 'monthly'].flatMap((one) => [`--backup-keep-${one}`, '0']);
   const { port } = await startServer(t, [...backingUp('aged'), ...keepOne], options);
   await (await Client.connect(t, port)).run('BGBACKUP');
@@ -196,6 +200,64 @@ async function assumedRole(t: TestContext, bucket: Bucket): Promise<void> {
     /is encrypted.*--identity/.test(`${stdout}${stderr}`),
   );
 }
+
+/** The arguments of the manual's recipe. */
+function recipeArguments(name: string): string[] {
+  const [text] = blocksFor('test/compat/minio.test.ts', 'operations/backups.md');
+  const words = text.replace(/"\$\{.*\}"/, name).match(/[^\s\\]+/g) ?? [];
+  return words.slice(1);
+}
+
+/** Starts an instance on an empty disk. An embedded one has no listener for SIGTERM. */
+async function deploy(t: TestContext, mode: string, environment: Variables) {
+  if (mode === 'server') return startServer(t, recipeArguments(mode), { environment });
+  const port = await freePort();
+  const options = {
+    ...{ port, inline: mode === 'inline' },
+    ...{ backupTo: 's3://backups/shop', restoreFrom: 's3://backups/shop' },
+    directives: { 'backup-name': mode, 'backup-take-over': true },
+  };
+  const script = `require(${JSON.stringify(join(tool, '../../embedded.cjs'))})
+    .open('data', ${JSON.stringify(options)})
+    .then((db) => db.on('error', () => {}) && console.log('Ready'))`;
+  const program = new Program(t, ['-e', script], { peer: process.execPath, environment });
+  await program.line('Ready');
+  return { port, program };
+}
+
+/** Each instance is written to until it refuses, and gets SIGTERM when its successor is ready. */
+async function deployments(t: TestContext, bucket: Bucket, mode: string): Promise<void> {
+  const environment = { ...bucket.environment, ...rootKeys };
+  let current = await deploy(t, mode, environment);
+  let [count, gapMsMax] = [0, 0];
+  let writtenMs = performance.now();
+  const write = async (client: Client): Promise<boolean> => {
+    const reply = await client.run('INCR', 'count');
+    if (reply.startsWith('-READONLY')) return false;
+    assert.equal(reply, String(++count));
+    gapMsMax = Math.max(gapMsMax, performance.now() - writtenMs);
+    writtenMs = performance.now();
+    return true;
+  };
+  for (let round = 0; round < extent(1, 20); round++) {
+    const client = await Client.connect(t, current.port);
+    const writing = until(async () => !(await write(client)));
+    const next = await deploy(t, mode, environment);
+    await writing;
+    assert(await write(await Client.connect(t, next.port)));
+    current.program.signal('SIGTERM');
+    await current.program.end();
+    current = next;
+  }
+  assert.match(await runTool(environment, 'check', `s3://backups/shop/${mode}`), /^good/);
+  t.diagnostic(`${count} writes; the longest time without one was ${Math.round(gapMsMax)} ms`);
+}
+
+test('deployments on new disks lose no write', { skip, concurrency: true }, async (t) => {
+  const bucket = await startMinio(t);
+  const run = (mode: string) => t.test(mode, (t) => deployments(t, bucket, mode));
+  await Promise.all(['server', 'thread', 'inline'].map(run));
+});
 
 test('backups to MinIO', { skip }, async (t) => {
   const bucket = await startMinio(t);

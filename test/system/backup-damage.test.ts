@@ -127,7 +127,9 @@ interface Damage {
 }
 
 function damagesOf(original: string): Damage[] {
-  const names = readdirSync(original).sort();
+  const names = readdirSync(original)
+    .filter((name) => name !== '.writers')
+    .sort();
   const read = (name: string): Buffer => readFileSync(join(original, name));
   return names.flatMap((name, i): Damage[] => {
     const bytes = read(name);

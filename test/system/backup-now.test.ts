@@ -25,7 +25,14 @@ test('now finds the replica that makes the backups, and reports the result', asy
   const primary = await startServer(t, ['--repl-diskless-sync-delay', '0']);
   assert.match(await now(primary.port), /^1 Neither 127\.0\.0\.1:\d+ nor a server/);
   const follows = ['--replicaof', `127.0.0.1 ${primary.port}`];
-  const backsUp = ['--backup-to', destination, '--backup-name', 'one'];
+  const backsUp = [
+    '--backup-to',
+    destination,
+    '--backup-name',
+    'one',
+    '--backup-changes-every',
+    '0',
+  ];
   const replica = await startServer(t, [...follows, ...backsUp]);
   await replica.program.line('Backup done');
   const client = await Client.connect(t, primary.port);

@@ -30,6 +30,10 @@ function backup(...args: string[]): Promise<ToolResult> {
   return run(process.execPath, [program, ...args]).catch((error: ToolResult) => error);
 }
 
+function filesIn(...path: string[]): string[] {
+  return readdirSync(join(...path)).filter((name) => name !== '.writers');
+}
+
 async function sent(client: Client): Promise<void> {
   for (let text = ''; !/backup_changes_status:ok/.test(text);) {
     text = await client.run('INFO', 'persistence');
@@ -69,10 +73,27 @@ test('a FLUSHALL is undone by restoring to just before it', async (t) => {
   const refused = await backup('restore', place, target);
   assert.equal(refused.code, 1);
   assert.match(refused.stderr, /is not empty/);
-  for (const name of readdirSync(join(place, 'one'))) truncateSync(join(place, 'one', name), 60);
+  for (const name of filesIn(place, 'one')) truncateSync(join(place, 'one', name), 60);
   const bad = await backup('check', place);
   assert.equal(bad.code, 1);
   assert.match(bad.stdout, /^BAD /);
+});
+
+test('a shutdown uploads the last writes, and a command chooses between two histories', async (t) => {
+  const place = scratchDirectory(t);
+  const args = ['--backup-to', place, '--backup-name', 'one'];
+  for (const value of ['first', 'second']) {
+    const server = await startServer(t, args);
+    await (await Client.connect(t, server.port)).run('SET', 'key', value);
+    server.program.signal('SIGTERM');
+    assert.equal((await server.program.end()).code, 0);
+  }
+  const { stdout } = await backup('check', place);
+  const [, id] = /holds 2 histories.*\n +(\w{8}) /.exec(stdout) ?? assert.fail(stdout);
+  assert.match((await backup('choose', place)).stderr, /requires a history/);
+  assert.match((await backup('choose', `${place}/one@${id}`)).stdout, /Set aside, but not deleted/);
+  const { port } = await startServer(t, [...args, '--restore-from', place]);
+  assert.equal(await (await Client.connect(t, port)).run('GET', 'key'), 'first');
 });
 
 test('backup files are no more readable than the data', async (t) => {
@@ -84,7 +105,7 @@ test('backup files are no more readable than the data', async (t) => {
     const args = ['--backup-to', place, '--backup-name', name];
     await (await startServer(t, args, { directory })).program.line('Backup done');
     assert.equal(modeOf(place, name), mode);
-    const modes = readdirSync(join(place, name)).map((file) => modeOf(place, name, file));
+    const modes = filesIn(place, name).map((file) => modeOf(place, name, file));
     assert.deepEqual([...new Set(modes)], [mode & 0o666]);
   }
   const restored = join(scratchDirectory(t), 'restored');
@@ -116,7 +137,7 @@ test('an encrypted backup is restored with its secret key, and with no other', a
   const digest = await client.run('DEBUG', 'DIGEST');
   client.send('SHUTDOWN');
   await server.program.end();
-  const files = readdirSync(join(place, 'one'));
+  const files = filesIn(place, 'one');
   assert(files.length >= 2);
   for (const name of files) {
     assert.match(name, /\.age$/);
@@ -164,7 +185,7 @@ test('a key change starts a snapshot, and leaves no gap', async (t) => {
   await sent(client);
   await client.run('SET', 'before', 'the change');
   await client.run('CONFIG', 'SET', 'backup-recipients', publicKey);
-  const names = (): string[] => readdirSync(join(place, 'one')).sort();
+  const names = (): string[] => filesIn(place, 'one').sort();
   const has = (ending: string): boolean => names().some((name) => name.endsWith(ending));
   await until(() => has('.rdb.age'));
   client.send('SHUTDOWN');

@@ -93,6 +93,7 @@ export class OpenDatabase extends Caller implements Database {
     this.#renewal = setInterval(() => this.#keepAlias(), aliasCheckMs);
     if (!settings.keepsProcess) this.#renewal.unref();
     this.#offProcessEnd = onProcessEnd({
+      needsSignals: settings.backupTo !== '',
       beforeExit: () => this.#role?.server?.beforeExit?.(),
       exit: () => this.#exit(),
     });

@@ -12,6 +12,11 @@ export interface ServerStart {
   readonly modules: readonly object[];
   /** False for a tool. An empty database would keep the application from restoring its backup. */
   readonly mayCreate: boolean;
+  /**
+   * Set if the server only completes the backup of an `inline` one that has just ended, to the
+   * tokens of that server's signals.
+   */
+  readonly completes?: readonly string[];
 }
 
 /** The `workerData` of the server's own thread. */

@@ -1,9 +1,15 @@
 /**
  * Tells open databases that the process ends. The listeners exist only while a database is open,
  * and are shared so that many databases do not exceed Node's limit on listeners.
+ *
+ * (1) A signal is handled only while the application has no listener for it. Some libraries end the
+ *     process only if their listener is the last one.
  */
+import { constants } from 'node:os';
 
 export interface EndListener {
+  /** True if `exit` must also be called before a signal ends the process. */
+  readonly needsSignals: boolean;
   /** The event loop is empty, but more work may be started. */
   beforeExit(): void;
   /** Only synchronous work is still possible. */
@@ -11,6 +17,9 @@ export interface EndListener {
 }
 
 const listeners = new Set<EndListener>();
+const signals = ['SIGTERM', 'SIGINT'] as const;
+/** Marks the signal listener of every copy of this module. */
+const ownMark = Symbol.for('starling.signal-listener');
 
 function beforeExit(): void {
   for (const listener of listeners) listener.beforeExit();
@@ -20,12 +29,56 @@ function exit(): void {
   for (const listener of listeners) listener.exit();
 }
 
+/** Ends the process as the signal would have. */
+const signalled = Object.assign(
+  (signal: NodeJS.Signals): void => {
+    exit();
+    process.off(signal, signalled);
+    if (process.listenerCount(signal) > 0) return;
+    process.kill(process.pid, signal);
+    // The first process of a container ignores the signal, but its databases are closed now.
+    process.exit(128 + constants.signals[signal]);
+  },
+  { [ownMark]: true },
+);
+
+function needsSignals(): boolean {
+  return [...listeners].some((listener) => listener.needsSignals);
+}
+
+/** See (1). */
+function followSignals(): void {
+  for (const signal of signals) {
+    const all: object[] = process.listeners(signal);
+    const isOn = all.includes(signalled);
+    const isWanted = needsSignals() && all.every((one) => ownMark in one);
+    if (isWanted && !isOn) process.on(signal, signalled);
+    else if (isOn && !isWanted) process.off(signal, signalled);
+  }
+}
+
+function listenerAdded(event: string | symbol, listener: object): void {
+  // The event precedes the addition.
+  if (!(ownMark in listener) && signals.some((signal) => signal === event))
+    queueMicrotask(followSignals);
+}
+
+function listenerRemoved(event: string | symbol, listener: object): void {
+  if (!(ownMark in listener) && signals.some((signal) => signal === event)) followSignals();
+}
+
 /** Returns a function that removes the listener. */
 export function onProcessEnd(listener: EndListener): () => void {
   if (listeners.size === 0) process.on('beforeExit', beforeExit).on('exit', exit);
+  if (listener.needsSignals && !needsSignals())
+    process.on('newListener', listenerAdded).on('removeListener', listenerRemoved);
   listeners.add(listener);
+  followSignals();
   return () => {
-    if (!listeners.delete(listener) || listeners.size > 0) return;
-    process.off('beforeExit', beforeExit).off('exit', exit);
+    if (!listeners.delete(listener)) return;
+    followSignals();
+    if (!needsSignals())
+      process.off('newListener', listenerAdded).off('removeListener', listenerRemoved);
+    if (listeners.size === 0) process.off('beforeExit', beforeExit).off('exit', exit);
   };
 }

@@ -1,8 +1,9 @@
 /** Starts, observes and stops the server, on its own thread or on the application's. */
-import type { WorkerOptions } from 'node:worker_threads';
+import type { Worker, WorkerOptions } from 'node:worker_threads';
 import { emptyContext, keepContext } from '../../host/in-process/contexts.ts';
 import { InProcessNetwork } from '../../host/in-process/network.ts';
 import { RunQueue } from '../../host/in-process/run-queue.ts';
+import { attemptVoid } from '../../platforms/node/failures.ts';
 import { configuredOldBytes } from '../../platforms/node/heap-statistics.ts';
 import { held } from '../../platforms/node/held.ts';
 import { withoutNodeOptions } from '../../platforms/node/permissions.ts';
@@ -35,7 +36,7 @@ export interface RunningServer {
 type Receive = (message: FromServer) => void;
 
 /** Longer than the limits that the server applies to its backup. */
-const exitMsMax = 30_000;
+const exitMsMax = 40_000;
 /** How long inline commands can follow each other before timers and I/O get a turn. */
 const turnUsMax = 3000;
 
@@ -72,7 +73,7 @@ export async function runOnThread(start: ServerStart, receive: Receive): Promise
 }
 
 export async function runInline(start: ServerStart, receive: Receive): Promise<RunningServer> {
-  const { program, saveCache } = await loadProgram();
+  const { program, saveCache, startThreadNow } = await loadProgram();
   const enter = emptyContext();
   let server!: InstanceType<typeof program.EmbeddedServer>;
   let turnEndUs = 0;
@@ -101,7 +102,8 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
       InlineSocket.isMuted = true;
       const why = server.closeNow();
       saveCache();
-      return why;
+      const completes = why === undefined ? server.unfinishedBackup : undefined;
+      return completes ? completeBackup({ ...start, completes }, startThreadNow) : why;
     },
     beforeExit() {
       const finished = new Promise<string | undefined>((done) => {
@@ -115,6 +117,25 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
     connect: (when) =>
       keepContext(new InlineSocket(network, { path }, { after: backgroundTimer, start: when })),
   };
+}
+
+/**
+ * An exiting thread can upload nothing, so another one opens the files, uploads what the backup
+ * lacks, and ends. Returns the reason of a failure.
+ */
+function completeBackup(
+  start: ServerStart,
+  startThreadNow: (options: WorkerOptions) => Worker,
+): string | undefined {
+  const ending = newEnding();
+  const unreadLines = new Int32Array(new SharedArrayBuffer(4));
+  // It serves no client. The files have the effects of modules, but none of their commands.
+  const args = start.args.filter((arg) => !/^--(?:restore-|(?:\w+-)?port |loadmodule )/i.test(arg));
+  const workerData: ThreadStart = { ...start, args, modules: [], ending, unreadLines };
+  const failed = attemptVoid(() => startThreadNow({ ...isolation(), workerData }).unref());
+  if (failed !== undefined) return `backup error: no thread could be started: ${failed.message}`;
+  Atomics.wait(ending, 0, 0, exitMsMax);
+  return readEnding(ending, 'backup error: the upload did not finish in time');
 }
 
 /** Keeps the application's loaders, preloaded modules and standard streams out of the thread. */

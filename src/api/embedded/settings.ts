@@ -98,7 +98,6 @@ export function settingsOf(unchecked: unknown, isMemory: boolean): Settings {
     appendonly: !isMemory,
     // The default name contains the host name, which a restore on a new machine would not find.
     'backup-name': 'starling',
-    ...(backupTo ? { 'backup-changes-every': 5 } : {}),
     ...Object.fromEntries(given),
     ...(appendfsync ? { appendfsync } : {}),
     ...(backupTo ? { 'backup-to': destination(backupTo) } : {}),

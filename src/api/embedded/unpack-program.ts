@@ -58,7 +58,10 @@ export async function unpack(packed: Packed, require: (id: string) => unknown) {
   };
   // A process that is always ended by a signal would otherwise never save it.
   if (own !== undefined && own.data === undefined) setTimeout(saveCache, saveAfterMs).unref();
-  return { program: script.runInThisContext()(require), saveCache } satisfies LoadedProgram;
+  return {
+    program: script.runInThisContext()(require),
+    saveCache,
+  } satisfies Partial<LoadedProgram>;
 }
 
 function inflated(bytes: Buffer): Promise<Buffer> {

@@ -3,8 +3,8 @@
  * but not deleted, because deletion would change the data set.
  *
  * Pauses are requested by CLIENT PAUSE, a shutdown, a failover, a restart, an AOF that does not
- * exist yet and a late Raft snapshot. Each of these reasons has its own pause, and ending one pause
- * does not end the others. A command waits for every pause that applies to it.
+ * exist yet, a late Raft snapshot and the handover of a backup. Each reason has its own pause, and
+ * ending one does not end the others. A command waits for every pause that applies to it.
  *
  * A server that is saving before shutdown is frozen: all commands wait, regardless of other pauses.
  */
@@ -13,7 +13,8 @@ import { Listeners } from '../../common/base/listeners.ts';
 /** `write` pauses only commands that may write or publish. */
 export type PauseScope = 'write' | 'all';
 
-export type PauseReason = 'client' | 'shutdown' | 'failover' | 'restart' | 'aof' | 'snapshot';
+export type PauseReason =
+  'client' | 'shutdown' | 'failover' | 'restart' | 'aof' | 'snapshot' | 'handover';
 
 const reasonsOfRedis = ['client', 'shutdown', 'failover'] as const;
 

@@ -1,6 +1,6 @@
 /**
- * Tracks why write commands are refused: RDB saving failed, or the AOF cannot be written. If both
- * apply, the reply names the RDB error.
+ * Tracks why write commands are refused: another server has taken over, RDB saving failed, or the
+ * AOF cannot be written. The reply names the first reason that applies.
  */
 import type { Engine } from '../engine/engine.ts';
 
@@ -16,11 +16,17 @@ export class WriteRefusals {
   /** Called when writes become refused, with the error reply. */
   began: (refusal: string) => void = () => {};
   readonly #engine: RefusalsEngine;
+  #replacedReply: string | undefined;
   #cannotSave = false;
   #appendError: string | undefined;
 
   constructor(engine: RefusalsEngine) {
     this.#engine = engine;
+  }
+
+  replaced(reply: string | undefined): void {
+    this.#replacedReply = reply;
+    this.#tell();
   }
 
   cannotSave(cannot: boolean): void {
@@ -38,7 +44,7 @@ export class WriteRefusals {
     const why = this.#appendError;
     const appendRefusal =
       why === undefined ? undefined : `MISCONF Errors writing to the AOF file: ${why}`;
-    const refusal = this.#cannotSave ? cannotSave : appendRefusal;
+    const refusal = this.#replacedReply ?? (this.#cannotSave ? cannotSave : appendRefusal);
     const isNew = refusal !== this.#engine.writeRefusal;
     this.#engine.writeRefusal = refusal;
     if (isNew && refusal !== undefined) this.began(refusal);

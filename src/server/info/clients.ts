@@ -12,6 +12,7 @@ const pauseReasons: Readonly<Record<PauseReason, string>> = {
   restart: 'waiting_for_replicas',
   aof: 'waiting_for_aof',
   snapshot: 'raft_snapshot_late',
+  handover: 'backup_handover',
 };
 
 export function clientsSection(node: Runtime): InfoSection {

@@ -40,8 +40,6 @@ export interface ReplicaPlan {
   readonly log: (line: string) => void;
 }
 
-const defaultDirectives = { 'backup-changes-every': '5' };
-
 export class BackupReplica {
   readonly plan: ReplicaPlan;
   primary: Primary;
@@ -70,7 +68,6 @@ export class BackupReplica {
     const secret = randomBytes(20).toString('hex');
     const local = await startServer({
       directives: {
-        ...defaultDirectives,
         ...options.directives,
         'backup-to': options.destination,
         'backup-name': name,

@@ -34,12 +34,14 @@ function listHistories(backup: string, tree: HistoryTree, report: Report): objec
   const leaves = tree.stored.filter((one) => !parents.has(one.id) || heads.includes(one));
   const continued = new Set(leaves.flatMap((one) => tree.succession(one).slice(1)));
   const histories = tree.stored.filter((one) => !continued.has(one));
+  const former = (id: string): string =>
+    ` (${tree.records.isSetAside(id) ? 'set aside' : 'replaced'})`;
   if (histories.length > 1) report.line(`Histories of ${backup}:`);
   return histories.map((history) => {
     const { firstMs, hosts, id, keys, lastMs, sizeBytes } = history;
     const isCurrent = heads.includes(history);
     if (histories.length > 1)
-      report.line(`  ${describeHistory(history)}${isCurrent ? '' : ' (replaced)'}`);
+      report.line(`  ${describeHistory(history)}${isCurrent ? '' : former(history.id)}`);
     return {
       backup,
       id,

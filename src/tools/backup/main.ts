@@ -12,6 +12,7 @@ import { UsageError } from '../cli/usage-error.ts';
 import { refusal, required } from '../client/refusal.ts';
 import { changes } from './changes.ts';
 import { check } from './check.ts';
+import { choose } from './choose.ts';
 import type { StartServer } from './context.ts';
 import { list } from './list.ts';
 import { now } from './now.ts';
@@ -35,7 +36,7 @@ export async function main(
   const report = new Report(args.includes('--json'));
   try {
     const options = parseOptions(args);
-    const command = { changes, check, list, now, restore, run }[options.command];
+    const command = { changes, check, choose, list, now, restore, run }[options.command];
     const sinceSecond = required(targetSecond(platform.clock, options.since));
     if (options.since !== '' && sinceSecond === undefined)
       throw refusal('--since needs a time in the past');

@@ -5,7 +5,7 @@ import { refusal } from '../client/refusal.ts';
 import { checkedTlsRows, type TlsOptions } from '../client/tls-options.ts';
 import { type ParsedOptions, parseToolOptions } from '../parse-options.ts';
 
-const commands = ['run', 'now', 'list', 'changes', 'check', 'restore'] as const;
+const commands = ['run', 'now', 'list', 'changes', 'check', 'choose', 'restore'] as const;
 type Command = (typeof commands)[number];
 
 /** An empty string means that the option was not given. */
@@ -67,6 +67,7 @@ const optionsOf: Readonly<Record<Command, readonly string[]>> = {
   list: readOptions,
   changes: ['--only', '--match', '--db', '--to', '--since', '--limit', '--identity', '--json'],
   check: readOptions,
+  choose: ['--json'],
   restore: [...readOptions, ...intoOptions, '--since', '--sentinel'],
 };
 const defaultLimit = '20';
@@ -145,7 +146,7 @@ function checkOperands(
   values: ParsedOptions['values'],
 ): void {
   const isInto = values.has('--into');
-  const count = { run: 0, now: 1, list: 1, changes: 1, check: 1, restore: isInto ? 1 : 2 }[command];
+  const count = command === 'run' ? 0 : command === 'restore' && !isInto ? 2 : 1;
   const takesFiles = command === 'restore' && isInto;
   if (operands.length > count && !takesFiles)
     throw misuse(`Unexpected argument '${operands[count]}'`);

@@ -85,7 +85,7 @@ async function toDirectory(context: Context, part: Part): Promise<number> {
   const { history } = part.source;
   if (history !== undefined) {
     const origin = { ...history.beginning, id: history.own.id };
-    required(writeOriginFile(platform.disk, originPath(directory), { origin }));
+    required(writeOriginFile(platform.disk, originPath(directory), { origin, isPending: true }));
   }
   report.line(`Restored to ${describePoint(part)}. Start a server with it:`);
   report.line(`  starling-server --dir ${directory}${isSnapshot ? '' : ' --appendonly yes'}`);

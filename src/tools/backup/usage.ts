@@ -5,6 +5,7 @@ export const usage = `Usage: starling-backup run --from URL --to DESTINATION [OP
        starling-backup list DESTINATION [--json]
        starling-backup changes DESTINATION [OPTIONS]
        starling-backup check DESTINATION [OPTIONS]
+       starling-backup choose DESTINATION@ID [--json]
        starling-backup restore DESTINATION DIRECTORY [OPTIONS]
        starling-backup restore DESTINATION --into URL [OPTIONS]
        starling-backup restore RDB-FILE... --into URL [OPTIONS]
@@ -23,7 +24,6 @@ run: back up a server, a Sentinel group or a cluster until stopped
   --to DESTINATION      Where to store the backup. A directory must already exist.
   --name NAME           Directory in the destination (default: HOST-PORT, or the Sentinel group).
   --backup-* VALUE      Any backup directive of the server, such as --backup-schedule 6h.
-                        --backup-changes-every defaults to 5 seconds.
   --rdb-version-check relaxed
                         Accept a server whose RDB version is newer than any known one.
   --rdb-expansion-limit SIZE
@@ -36,6 +36,7 @@ now: make a Starling server or cluster store a snapshot, and wait for the result
 
 list: show the snapshots and the periods that can be restored
 check: read every snapshot and change file, and look for gaps
+choose: make all restores use the history with this ID. The other histories are kept.
 
 changes: show the most recent changes, each with an ID for restore --before
   --only, --match, --db, --to   Select keys and a time, as for restore.

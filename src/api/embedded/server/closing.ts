@@ -8,6 +8,7 @@
  */
 import { smallBytesMax } from '../../../server/persistence/saving.ts';
 import type { Server } from '../../../server/server.ts';
+import { answerUsMax } from '../../../server/services/backup/writer/signals.ts';
 
 const pollMs = 2;
 /** Other processes may never pause their requests. */
@@ -80,13 +81,18 @@ export function syncNow(server: Server): void {
 
 function awaitBackup(server: Server, limitMs: number, done: (why?: string) => void): void {
   const { aof, backups, engine } = server;
-  const startUs = engine.monotonicUs();
+  let startUs = engine.monotonicUs();
+  const latestStartUs = startUs + answerUsMax;
   let outcome: string | undefined;
   backups.hurry();
   const isOver = (): boolean => {
     if (!backups.isOn || !aof.log.isOurs() || engine.gates.busy !== undefined) return true;
     backups.tick();
+    const { lease } = backups;
+    if (lease?.phase === 'excluded' || lease?.phase === 'rejected') outcome = lease.problem;
     if (backups.isCurrent) return true;
+    // After a kill, the server first waits for the answer of its predecessor.
+    if (lease?.isAsking === true) startUs = Math.min(engine.monotonicUs(), latestStartUs);
     const waitedMs = (engine.monotonicUs() - startUs) / 1000;
     // A destination that was silent earlier may be back.
     const isSilent = Math.min(waitedMs, backups.probeSilenceMs()) >= silentMsMax;

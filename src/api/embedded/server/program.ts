@@ -36,6 +36,8 @@ export interface ServerEvents {
 }
 
 export class EmbeddedServer {
+  /** Set by `closeNow` if the backup needs another run; see `ServerStart.completes`. */
+  unfinishedBackup: readonly string[] | undefined;
   readonly #start: ServerStart;
   readonly #events: ServerEvents;
   readonly #platform: EmbeddedPlatform;
@@ -131,10 +133,22 @@ export class EmbeddedServer {
       this.#platform.runWaitingRequests(this.#server);
       syncNow(this.#server);
       this.#files?.removeObsolete();
+      this.#leaveBackup(this.#server);
     }
     const why = this.#exit(0);
     this.#platform.releaseLocks();
     return why;
+  }
+
+  #leaveBackup({ aof, backups, engine, saving }: Server): void {
+    const { lease } = backups;
+    if (lease === undefined || lease.problem !== undefined || lease.phase === 'released') return;
+    if (engine.stats.changes === this.#backedUp || !aof.log.isOurs()) return;
+    // In the middle of a command, a database without files has no consistent data to leave.
+    const isLeft =
+      aof.log.state !== 'off' || (engine.running === undefined && saving.save() === undefined);
+    if (isLeft) this.unfinishedBackup = [...backups.runTokens];
+    else this.#failure ??= 'backup error: the last writes could not be saved for their upload';
   }
 
   /**
@@ -143,8 +157,8 @@ export class EmbeddedServer {
   beforeExit(done: (why: string | undefined) => void): boolean {
     const server = this.#server;
     if (server?.backups.isOn !== true || server.aof.log.loss !== undefined) return false;
-    if (server.engine.stats.dirty === this.#backedUp) return false;
-    this.#backedUp = server.engine.stats.dirty;
+    if (server.engine.stats.changes === this.#backedUp) return false;
+    this.#backedUp = server.engine.stats.changes;
     finishBackup(server, (why) => done(why && unicodeText(why)));
     return true;
   }
@@ -154,6 +168,7 @@ export class EmbeddedServer {
     server.aof.log.writer.isStrict = true;
     server.aof.log.writer.syncsInBackground = server.platform.host.sharing === 'heap';
     server.backups.isSole = true;
+    for (const token of this.#start.completes ?? []) server.backups.runTokens.add(token);
     server.refusals.began = (refusal) => {
       const { loss } = server.aof.log;
       if (loss !== undefined) this.#fail(loss);
@@ -178,6 +193,11 @@ export class EmbeddedServer {
     this.#files?.record();
     if (!server.aof.log.isOurs()) return;
     if (this.#files !== undefined) this.#keepRecord(server, this.#files);
+    if (this.#start.completes !== undefined) {
+      this.#isReady = true;
+      this.close(true);
+      return;
+    }
     this.#platform.openSocket((failed) => {
       if (failed !== undefined) this.#fail(`Failed opening Unix socket: bind: ${failed.message}`);
       else {

@@ -420,7 +420,7 @@ function newConfig(): Config {
 /** Directives that Redis does not have. */
 const own = `
 backup-by replica
-backup-changes-every 0
+backup-changes-every 5
 backup-changes-keep-days 7
 backup-keep-daily 30
 backup-keep-hourly 24
@@ -439,6 +439,7 @@ backup-s3-secret-key
 backup-s3-session-token
 backup-s3-storage-class
 backup-schedule 1h
+backup-take-over no
 backup-to
 backup-verify-every 1
 http-bind 127.0.0.1

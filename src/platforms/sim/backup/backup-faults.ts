@@ -188,7 +188,9 @@ export class BackupGroup {
     return [...this.#bucket.files.keys()].map((key) => key.slice('orders/'.length));
   }
 
-  /** Returns the simulated seconds that no backup covers. The last few seconds are not checked. */
+  /**
+   * Returns the simulated seconds that no backup covers. The first and last few are not checked.
+   */
   missingSeconds(): number[] {
     const names = this.bucketFiles;
     const spans = spansOf(backupFiles(names.map((name) => ({ name, sizeBytes: 0 }))));
@@ -196,7 +198,9 @@ export class BackupGroup {
       spans.some(
         (span) => span.snapshot.atMs < (second + 1) * 1000 && second <= (lastSecond(span) ?? 0),
       );
-    return [...this.digests.keys()].filter((one) => one < this.#second - 5 && !isThere(one));
+    // The first snapshot has to wait for several requests to the bucket.
+    const seconds = [...this.digests.keys()].slice(3);
+    return seconds.filter((one) => one < this.#second - 5 && !isThere(one));
   }
 
   /** Starts a new server from the backup as of `second`, and returns the digest of its data set. */

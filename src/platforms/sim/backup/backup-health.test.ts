@@ -13,7 +13,7 @@ const toBucket = [
   ...['--backup-to', 's3://bucket', '--backup-s3-endpoint', 'http://127.0.0.1:1'],
   ...['--backup-s3-access-key', 'k', '--backup-s3-secret-key', 's'],
 ];
-const named = [...toBucket, '--backup-name', 'one'];
+const named = [...toBucket, '--backup-name', 'one', '--backup-changes-every', '0'];
 const continuous = [...named, '--backup-changes-every', '1'];
 
 /** A primary and its backup bucket. Tests can add replicas. */
@@ -157,10 +157,11 @@ test('a snapshot that cannot be read back is uploaded once, and old ones are pru
   ]) {
     const keepOne = ['hourly', 'daily', 'monthly'].flatMap((one) => [`--backup-keep-${one}`, '0']);
     const group = new Group(...named, ...keepOne, '--backup-s3-storage-class', storageClass);
-    const hasRecord = (): boolean => group.bucket.files.size > 0;
+    const hasRecord = (): boolean => [...group.bucket.files.keys()].join().includes('.history');
     group.bucket.isArchive = true;
     assert(group.primary.world.runUntil(hasRecord, 10_000_000));
-    const [, writer] = /_\d+_(\w{4})_/.exec([...group.bucket.files.keys()].join()) ?? [];
+    const [, writer] =
+      /\.history_\w+?_\d{13}_(\w{4})_/.exec([...group.bucket.files.keys()].join()) ?? [];
     const old = `one/2001-01-01T00-00-00.000Z-${writer}0000-0-0.rdb`;
     group.bucket.files.set(old, new Uint8Array(1));
     group.primary.advance(120_000);

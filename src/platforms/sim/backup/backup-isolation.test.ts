@@ -309,7 +309,7 @@ test('after the first backup, the history is not listed again', () => {
   site.ask('BGBACKUP');
   site.write(70);
   assert.equal(site.info('backup_request_status'), 'ok');
-  assert(bucket.listedKeys < 1500, `${bucket.listedKeys} names were listed`);
+  assert(bucket.listedKeys < 2000, `${bucket.listedKeys} names were listed`);
 
   // A restore lists several periods at once, and must get each file exactly once.
   const counts: number[] = [];

@@ -21,7 +21,15 @@ import { SimBucket } from '../bucket.ts';
 import { digestOf, putFile, SimServer, someUnit } from '../testing.ts';
 
 const debug = ['--enable-debug-command', 'yes'];
-const on = [...debug, '--backup-to', '/backups', '--backup-name', 'one'];
+const on = [
+  ...debug,
+  '--backup-to',
+  '/backups',
+  '--backup-name',
+  'one',
+  '--backup-changes-every',
+  '0',
+];
 
 function prepareDirectory(platform: Parameters<typeof putFile>[0]): undefined {
   platform.disk.mkdirNow('/backups');
@@ -121,7 +129,10 @@ test('every second that the backup covers can be restored, whenever the machine 
         server.machine.crash();
         server.start(args);
         assert(server.isReady());
-        digests.set(nowSeconds(), digestOf(server));
+        // The uploads resume when the former run has not answered.
+        const [from, digest] = [nowSeconds(), digestOf(server)];
+        server.advance(7000);
+        for (let later = from; later <= nowSeconds(); later++) digests.set(later, digest);
       }
     }
     const crashSecond = nowSeconds();
@@ -316,6 +327,7 @@ test('a backup damaged in the store is detected, removed and replaced', () => {
   const bucket = new SimBucket(1);
   const server = new SimServer(1);
   startWith(server, bucket, '--backup-to', 's3://bucket');
+  server.world.runUntil(() => [...bucket.files.keys()].join().includes('.history'), 9_000_000);
   bucket.damages = 1;
   const snapshots = (): string[] => [...bucket.files.keys()].filter((key) => key.endsWith('.rdb'));
   server.advance(3000);

@@ -32,42 +32,233 @@ function choices(site: Site): string[] {
   return listedIds(restored(site)).map((id) => restored(site, `@${id}`));
 }
 
-test('a preview neither stops the backup of production nor is restored instead of it', () => {
-  const site = new Site();
-  const production = write(site, site.start(durable), 'a');
-  const preview = write(site, site.start(durable), 'P');
-  write(site, production, 'b');
-  write(site, preview, 'Q');
-  site.live(70);
-  assert.equal(production.info('backup_role'), 'active');
-  assert.match(production.machine.lines.join(), /A server on host2 has begun history/);
-  production.machine.crash();
-  const { refusal } = site.start(durable);
-  assert.match(refusal, /shop holds 2 histories/);
-  assert.match(refusal, /Z to 20\S+Z, [\d.]+ k?B, .* on host1\n.*restored from \w{8}, on host2\n/);
-  assert.match(refusal, /append its ID to the location, as in s3:\/\/bucket\/shop@\w{8}/);
-  assert.deepEqual(choices(site), ['ab', 'aPQ']);
+const takingOver = `${durable} --backup-take-over yes`;
 
-  // The choice settles the matter, and can stay in the configuration.
-  preview.shutDown();
-  const chosen = `${durable} --restore-from s3://bucket@${listedIds(refusal)[0]}`;
+/** Two servers that both write, because the first could not reach the bucket. */
+function forked(site: Site, args = durable): [SiteServer, SiteServer] {
+  const first = write(site, site.start(args), 'a');
+  first.isPartitioned = true;
+  const second = write(site, site.start(args), 'P');
+  write(site, first, 'b').isPartitioned = false;
+  return [first, second];
+}
+
+for (const every of [0, 1, 5]) {
+  const interval = `--backup-changes-every ${every}`;
+  test(`a preview does not start beside production, at interval ${every}`, () => {
+    const site = new Site();
+    const production = write(site, site.start(`${durable} ${interval}`), 'a');
+    const { refusal } = site.start(`${durable} ${interval}`);
+    assert.match(
+      refusal,
+      /on host1 still writes to shop. Stop that.*backup-take-over.*backup-name/,
+    );
+    write(site, production, 'b');
+    assert.equal(production.info('backup_health'), 'ok');
+    production.shutDown();
+    assert.equal(restored(site), 'ab');
+  });
+
+  test(`a server that takes over has every acknowledged write, at interval ${every}`, () => {
+    const site = new Site();
+    site.bucket.refusesOverwrites = true;
+    site.bucket.refusesDeletes = true;
+    const old = write(site, site.start(`${takingOver} ${interval} --backup-schedule 20s`), 'a');
+    const next = site.add(`${takingOver} ${interval}`).launch();
+    let length = 1;
+    let reply = old.ask('APPEND', 'log', 'b');
+    for (; typeof reply === 'number'; reply = old.ask('APPEND', 'log', 'b')) {
+      length = reply;
+      site.live(0.1);
+    }
+    assert.match(JSON.stringify(reply), /READONLY Another server has taken over/);
+    site.live(5);
+    assert.equal(next.ask('STRLEN', 'log'), length);
+    assert.match(String(old.info('backup_error')), /on host2 has taken over/);
+    assert.equal(next.info('backup_health'), 'ok');
+    site.live(30);
+    old.shutDown();
+    assert.equal(restored(site).length, length);
+  });
+}
+
+test('a copy without the destination, or with another name, leaves no trace', () => {
+  const site = new Site();
+  write(site, site.start(takingOver), 'a').shutDown();
+  const names = (): string[] => [...site.bucket.files.keys()].filter((key) => /^shop/.test(key));
+  const before = names();
+  for (const more of ['', ` ${backingUp} --backup-name preview --backup-take-over yes`]) {
+    const copy = write(site, site.start(`--restore-from s3://bucket/shop${more}`), 'P');
+    assert.equal(copy.ask('GET', 'log'), 'aP');
+    copy.shutDown();
+  }
+  assert.deepEqual(names(), before);
+});
+
+test('a successor starts at once after a shutdown, and after the stated wait after a kill', () => {
+  const site = new Site();
+  const startMs = (end: (server: SiteServer) => void): number => {
+    end(write(site, site.start(durable), 'a'));
+    const fromMs = site.world.wallMs;
+    site.start(durable).shutDown();
+    return site.world.wallMs - fromMs;
+  };
+  assert(startMs((server) => server.machine.crash()) > 13_000);
+  assert(startMs((server) => server.shutDown()) < 10_000);
+});
+
+for (const failure of ['is killed', 'lacks a file']) {
+  test(`the old server accepts writes again if its successor ${failure}`, () => {
+    const site = new Site();
+    const old = write(site, site.start(takingOver), 'a');
+    const more = failure === 'is killed' ? '' : ' --restore-identity missing';
+    const next = site.add(takingOver + more).launch();
+    const isReleased = (): boolean => [...site.bucket.files.keys()].join().includes('_stopped_');
+    site.world.runUntil(isReleased, 60_000_000);
+    if (failure === 'is killed') next.machine.crash();
+    site.live(0.5);
+    write(site, old, 'b');
+    assert(!next.machine.isRunning);
+    assert.equal(old.info('backup_health'), 'ok');
+    assert.equal(restored(site), 'ab');
+  });
+}
+
+test('of two servers that take over at once, at most one serves', () => {
+  for (let seed = 1; seed <= 5; seed++) {
+    const site = new Site(seed);
+    const servers = [write(site, site.start(takingOver), 'a')];
+    servers.push(site.add(takingOver).launch(), site.add(takingOver).launch());
+    site.live(30);
+    const writers = servers.filter((one) => one.isUp && one.ask('APPEND', 'log', 'b') === 2);
+    assert.equal(writers.length, 1);
+    site.live(5);
+    assert.equal(restored(site), 'ab');
+  }
+});
+
+test('a server that was taken over during a partition refuses writes when it learns of it', () => {
+  const site = new Site();
+  const [old] = forked(site, takingOver);
+  site.live(20);
+  assert.match(JSON.stringify(old.ask('APPEND', 'log', 'c')), /READONLY/);
+  assert.deepEqual(choices(site), ['ab', 'aP']);
+});
+
+test('after a partition both histories are kept, health fails, and one command chooses', () => {
+  const site = new Site();
+  const servers = forked(site);
+  site.live(20);
+  for (const server of servers) assert.match(String(server.info('backup_error')), /backup choose/);
+  const refusal = restored(site);
+  assert.match(refusal, /Z to 20\S+Z, [\d.]+ k?B, .* on host1\n.*restored from \w{8}, on host2\n/);
+  assert.match(refusal, /run starling-backup choose s3:\/\/bucket\/shop@ID/);
+  assert.deepEqual(choices(site), ['ab', 'aP']);
+  for (const [i, expected] of ['abc', 'aPc'].entries()) {
+    site.choose(listedIds(refusal)[i]);
+    site.live(30);
+    write(site, servers[i], 'c');
+    assert.equal(restored(site), expected);
+    assert.equal(servers[i].info('backup_health'), 'ok');
+    assert.match(String(servers[1 - i].info('backup_error')), /has chosen another history/);
+  }
+  assert.equal(site.start(takingOver).ask('GET', 'log'), 'aPc');
+});
+
+test('the ID of a history can stay in the configuration', () => {
+  const site = new Site();
+  const servers = forked(site);
+  site.live(20);
+  for (const server of servers) server.shutDown();
+  const chosen = `${durable} --restore-from s3://bucket@${listedIds(restored(site))[0]}`;
   for (const text of ['c', 'd']) write(site, site.start(chosen), text).machine.crash();
   assert.equal(restored(site), 'abcd');
 });
 
-for (const every of [0, 1]) {
-  test(`a preview does not replace a server that stores no write, at interval ${every}`, () => {
+test('a server with its own data starts and serves while the destination is unreachable', () => {
+  const site = new Site();
+  const server = write(site, site.start(takingOver), 'a');
+  server.machine.stop();
+  site.bucket.isUnreachable = true;
+  write(site, server.start(), 'b');
+  site.live(60);
+  assert.equal(server.info('backup_health'), 'err');
+  site.bucket.isUnreachable = false;
+  server.shutDown();
+  assert.equal(restored(site), 'ab');
+});
+
+test('a primary with a replica that makes backups does not hand over', () => {
+  const site = new Site();
+  const primary = site.start(takingOver);
+  site.start(`${takingOver} --replicaof ${primary.machine.address} 6379`);
+  write(site, primary, 'a');
+  assert.match(site.start(takingOver).refusal, /cannot hand the backup over, so stop it first/);
+  assert.equal(primary.ask('APPEND', 'log', 'b'), 2);
+});
+
+test('a writer that stores no signals, as in 0.9.0, is recognized by its uploads', () => {
+  const site = new Site();
+  const primary = site.start('--hz 10');
+  const replica = running(site, `${backingUp} --replicaof ${primary.machine.address} 6379`);
+  write(site, primary, 'a');
+  const next = site.add(durable).launch();
+  for (const text of 'bcd') write(site, primary, text);
+  assert.match(next.refusal, /another server still writes to shop/);
+  replica.shutDown();
+  assert.equal(site.start(durable).ask('GET', 'log'), 'abcd');
+});
+
+for (const removed of [/history_\w{8}_empty/, /\/\./]) {
+  test(`a restore survives a lifecycle rule that removes ${removed.source}`, () => {
     const site = new Site();
-    const args = `${durable} --backup-changes-every ${every}`;
-    const production = write(site, site.start(args), 'a');
-    production.ask('BGBACKUP');
-    site.live(5);
-    const preview = write(site, site.start(args), 'P');
-    preview.ask('BGBACKUP');
-    site.live(400);
-    assert.deepEqual(choices(site), ['a', 'aP']);
+    for (const text of 'ab') write(site, site.start(durable), text).shutDown();
+    const old = [...site.bucket.files.keys()].filter((key) => removed.test(key));
+    const server = write(site, site.start(durable), 'c');
+    for (const key of old) site.bucket.files.delete(key);
+    assert.equal(restored(site), 'abc');
+    site.live(70);
+    assert.equal(server.info('backup_health'), 'ok');
+    assert.match(site.start(durable).refusal, /still writes/);
   });
 }
+
+for (const removed of ['rdb', 'aof']) {
+  test(`health fails until a snapshot has made up for a deleted ${removed} file`, () => {
+    const site = new Site();
+    const server = site.start(durable);
+    for (const text of 'abc') write(site, server, text);
+    const keys = [...site.bucket.files.keys()];
+    site.bucket.files.delete(keys.find((key) => key.endsWith(removed)) ?? '');
+    site.bucket.isFull = true;
+    site.live(70);
+    assert.equal(server.info('backup_health'), 'err');
+    assert.match(server.machine.lines.join(), /change files has been deleted/);
+    site.bucket.isFull = false;
+    site.live(70);
+    assert.equal(server.info('backup_health'), 'ok');
+    assert.equal(restored(site), 'abc');
+  });
+}
+
+test('a writer that cannot read its files answers a preview', () => {
+  const site = new Site();
+  site.bucket.isArchive = true;
+  const server = write(site, site.start(`${durable} --backup-verify-every 0`), 'a');
+  assert.match(site.start(durable).refusal, /still writes/);
+  site.live(70);
+  assert.equal(server.info('backup_health'), 'ok');
+});
+
+test('old signals are removed', () => {
+  const site = new Site();
+  const server = write(site, site.start(durable), 'a');
+  for (let i = 0; i < 30; i++) assert.match(site.start(durable).refusal, /still writes/);
+  site.live(10);
+  assert([...site.bucket.files.keys()].filter((key) => key.includes('.writers')).length < 36);
+  server.shutDown();
+  assert.equal(site.start(durable).ask('GET', 'log'), 'a');
+});
 
 test('an ID selects its history even if another has replaced it', () => {
   const site = new Site();
@@ -96,36 +287,7 @@ for (const outageSeconds of [0, 86_400]) {
   });
 }
 
-test('an idle server may still run while its replacement starts', () => {
-  const site = new Site();
-  const old = write(site, site.start(durable), 'a');
-  const next = site.start(durable);
-  site.live(70);
-  old.shutDown();
-  site.live(2);
-  write(site, next, 'b');
-  assert.equal(restored(site), 'ab');
-});
-
-test('a preview does not replace an idle server that stops after the preview has written', () => {
-  const site = new Site();
-  const production = write(site, site.start(durable), 'a');
-  write(site, site.start(durable), 'P');
-  production.shutDown();
-  site.live(70);
-  assert.deepEqual(choices(site), ['a', 'aP']);
-});
-
-test('a copy that is only read is no rival', () => {
-  const site = new Site();
-  const production = write(site, site.start(durable), 'a');
-  running(site, durable).shutDown();
-  write(site, production, 'b').shutDown();
-  write(site, site.start(durable), 'c');
-  assert.equal(restored(site), 'abc');
-});
-
-test('a copy that is written before its first snapshot is a rival', () => {
+test('a replaced server that returns with its disk and writes is a rival', () => {
   const site = new Site();
   const old = write(site, site.start(durable), 'a');
   old.shutDown();
@@ -139,12 +301,10 @@ test('an ID in the configuration does not settle a later fork', () => {
   write(site, site.start(durable), 'a').shutDown();
   const [id] = /(?<=history_)\w{8}/.exec([...site.bucket.files.keys()].join()) ?? [];
   const pinned = `${durable} --restore-from s3://bucket@${id}`;
-  const old = write(site, site.start(pinned), 'b');
-  const next = running(site, pinned);
-  write(site, old, 'L').shutDown();
-  write(site, next, 'c').shutDown();
-  assert.match(site.start(pinned).refusal, /holds 2 histories.*as in \S+shop@\w{8}\./s);
-  assert.deepEqual(choices(site), ['abL', 'abc']);
+  const servers = forked(site, pinned);
+  for (const server of servers) server.shutDown();
+  assert.match(site.start(pinned).refusal, /holds 2 histories/);
+  assert.deepEqual(choices(site), ['aab', 'aaP']);
 });
 
 test('a server that restarts empty does not hide its former data', () => {
@@ -172,15 +332,31 @@ for (const words of [['FLUSHALL'], ['DEL', 'log']]) {
   });
 }
 
-test('a copy of the directory is a second history, unless the original has stopped', () => {
+test('a moved directory continues the backup, and a copy of a running one leaves it alone', () => {
   const site = new Site();
   const first = write(site, site.start(durable), 'a');
   first.shutDown();
   const moved = write(site, site.start(durable, first), 'b');
   assert.equal(restored(site), 'ab');
-  write(site, site.start(durable, moved), 'P');
+  for (const copy of [site.start(takingOver, moved), first.start(), site.start(backingUp)]) {
+    write(site, copy, 'P');
+    site.live(15);
+    assert.match(String(copy.info('backup_error')), /a server on host2 writes to this backup/);
+    copy.shutDown();
+  }
   write(site, moved, 'c');
-  assert.deepEqual(choices(site), ['abc', 'abP']);
+  assert.equal(restored(site), 'abc');
+  assert.equal(moved.info('backup_health'), 'ok');
+});
+
+test('an outdated copy of the directory does not hide later writes', () => {
+  const site = new Site();
+  const first = write(site, site.start(durable), 'a');
+  const copy = site.add(durable).launch((platform) => first.copyTo(platform));
+  copy.machine.stop();
+  write(site, first, 'b').shutDown();
+  write(site, copy.start(), 'P');
+  assert.deepEqual(choices(site), ['ab', 'aP']);
 });
 
 test('a history prunes its own files, and none of another', () => {
@@ -245,7 +421,7 @@ for (const primaryArgs of [backingUp, '--hz 10']) {
   });
 }
 
-test('a server continues a backup that has no records', () => {
+test('data without a record replaces a backup without records only by a choice', () => {
   const site = new Site();
   const server = write(site, site.start(durable), 'a');
   server.shutDown();
@@ -254,6 +430,9 @@ test('a server continues a backup that has no records', () => {
   assert.equal(restored(site), 'a');
   server.start(({ disk }) => assert.equal(disk.unlinkNow('.dump.rdb.history'), undefined));
   write(site, server, 'b').machine.crash();
+  // Nothing shows that this directory is no outdated copy.
+  assert.deepEqual(choices(site), ['a', 'ab']);
+  site.choose(listedIds(restored(site))[1]);
   write(site, site.start(durable), 'c');
   assert.equal(restored(site), 'abc');
 });
@@ -271,6 +450,7 @@ test("a server with a default name does not restore another server's backup", ()
   replica.machine.stop();
   first.machine.crash();
   assert.equal(first.start().ask('GET', 'log'), 'a');
+  first.shutDown();
   assert.equal(site.start(`${args} --backup-name host1-6379`).ask('GET', 'log'), 'a');
 });
 

@@ -131,7 +131,8 @@ for (const isNamed of [true, false]) {
       if (!isNamed && keys === 2) node.shutDown();
       node.machine.stop();
       node.start();
-      site.live(4);
+      // The uploads resume when the former run has not answered.
+      site.live(20);
       assert.equal(node.ask('DBSIZE'), keys, node.refusal);
       node.ask('SET', `after-${keys}`, 1);
       site.live(4);

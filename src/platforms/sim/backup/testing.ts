@@ -1,10 +1,13 @@
 /** Servers on separate machines that use one bucket, for tests of whose backup a restore takes. */
 import { assert } from '../../../common/base/assert.ts';
-import { Failure } from '../../../common/platform/failure.ts';
+import { Failure, failure } from '../../../common/platform/failure.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
+import type { Web } from '../../../common/platform/web.ts';
 import type { RequestWord } from '../../../common/resp/request-writer.ts';
 import { pathIn } from '../../../database/persistence/rdb-file.ts';
 import type { Server } from '../../../server/server.ts';
+import { recordChoice } from '../../../server/services/backup/history/choice.ts';
+import { openStore } from '../../../server/services/backup/stores.ts';
 import { start } from '../../../server/startup.ts';
 import type { Answer } from '../answer.ts';
 import { SimBucket } from '../bucket.ts';
@@ -37,8 +40,23 @@ export class Site {
 
   /** Starts a server on a new machine, with a copy of the directory of `original` if given. */
   start(args: string, original?: SiteServer): SiteServer {
-    const server = new SiteServer(this, this.world.addMachine(`host${++this.#count}`), args);
-    return server.start((platform) => original?.copyTo(platform));
+    return this.add(args).start((platform) => original?.copyTo(platform));
+  }
+
+  add(args: string): SiteServer {
+    return new SiteServer(this, this.world.addMachine(`host${++this.#count}`), args);
+  }
+
+  /** Does what `starling-backup choose` does. */
+  choose(id: string): void {
+    const platform = { ...this.clients, web: this.bucket.web(this.clients.clock) };
+    const where = { store: openStore(platform, 's3://bucket', {}), directory: 'shop' };
+    let result: unknown;
+    recordChoice(where, { id, shard: undefined }, (others) => {
+      result = others;
+    });
+    this.world.runUntil(() => result !== undefined, waitUsMax);
+    assert(Array.isArray(result), 'site: the choice is stored');
   }
 
   /** Returns the reply of a server that has restored `from`, or its reason for exiting. */
@@ -57,7 +75,10 @@ export class Site {
 export class SiteServer {
   readonly machine: Machine;
   args: string;
+  /** True while this machine cannot reach the bucket. */
+  isPartitioned = false;
   readonly #site: Site;
+  #isStarted = false;
   #server: Server | undefined;
   #client: PipelinedClient | undefined;
 
@@ -69,10 +90,24 @@ export class SiteServer {
 
   /** Returns once the server has loaded its data, or has exited. */
   start(prepare?: (platform: Platform) => void): this {
-    const { machine } = this;
-    const booted = machine.boot();
-    const platform = { ...booted, web: this.#site.bucket.web(booted.clock) };
-    const from = machine.lines.length;
+    this.launch(prepare);
+    this.machine.world.runUntil(() => this.isUp || !this.machine.isRunning, waitUsMax);
+    return this;
+  }
+
+  get isUp(): boolean {
+    return this.#isStarted && this.machine.isRunning;
+  }
+
+  launch(prepare?: (platform: Platform) => void): this {
+    const booted = this.machine.boot();
+    const web = this.#site.bucket.web(booted.clock);
+    const request: Web['request'] = (sent, done) => {
+      if (!this.isPartitioned) web.request(sent, done);
+      else booted.clock.after(1, () => done(failure('ECONNREFUSED')));
+    };
+    const platform = { ...booted, web: { ...web, request } };
+    this.#isStarted = false;
     prepare?.(platform);
     this.#client = undefined;
     start({
@@ -81,10 +116,9 @@ export class SiteServer {
       reportError: (text) => platform.log.write(text),
       started: (server) => {
         this.#server = server;
+        this.#isStarted = true;
       },
     });
-    const isUp = (): boolean => machine.lines.slice(from).join().includes('Ready to accept');
-    machine.world.runUntil(() => isUp() || !machine.isRunning, waitUsMax);
     return this;
   }
 

@@ -376,13 +376,20 @@ for (const release of ['this', 'an earlier']) {
     const group = groupOn(bucket, 2, shop);
     for (let round = 0; round < 2; round++) {
       new Writer(group).run(20);
-      assert.equal(infoOf(group, group.leader).backup_health, 'ok');
+      assertRivalled(group, group.leader);
       group.ask(group.leader, 'RAFT', 'TRANSFER');
     }
     assert(names.every((name) => bucket.files.has(name)));
     const [first] = choices(bucket, group);
     assert.equal(first.ask('GET', 'order:1'), 'paid');
   });
+}
+
+/** Asserts that the member uploads, and reports that a restore would need a choice. */
+function assertRivalled(group: Group, member: RaftMember): void {
+  const info = infoOf(group, member);
+  assert.equal(info.backup_changes_status, 'ok');
+  assert.match(info.backup_error, /starling-backup choose/);
 }
 
 /** Asserts that a restore refuses, and starts a server from each of the two histories. */
@@ -398,7 +405,7 @@ function choices(bucket: SimBucket, group: Group): Outsider[] {
   );
 }
 
-test("a restore drill under the group's own backup name does not stop its backup", () => {
+test('a group that restores the backup while the original is paused does not stop its backup', () => {
   const bucket = new SimBucket(1);
   const production = groupOn(bucket, 1, restoring);
   new Writer(production).run(5);
@@ -408,7 +415,7 @@ test("a restore drill under the group's own backup name does not stop its backup
   drill.advance(10_000);
   new Writer(production).run(90);
   production.advance(5000);
-  assert.equal(infoOf(production, production.leader).backup_health, 'ok');
+  assertRivalled(production, production.leader);
   const logs = choices(bucket, production).map((server) => server.ask('GET', 'log'));
   assert.deepEqual(logs, ['x'.repeat(95), 'drill']);
 });
@@ -434,9 +441,25 @@ test('a recovered group takes the backup over, and leaves the lost writes restor
   // The other members are a majority of the former group, and continue its history.
   for (const member of others) member.boot();
   group.advance(20_000);
-  assert.equal(infoOf(group, survivor).backup_health, 'ok');
+  assertRivalled(group, survivor);
   assert.deepEqual(choices(bucket, group).map(digestOn), [others[0], survivor].map(digestOn));
 });
+
+for (const gapMs of [0, 300, 3000]) {
+  test(`a group whose members shut down ${gapMs} ms apart uploads its last write`, () => {
+    const bucket = new SimBucket(1);
+    const group = groupOn(bucket, 1, [...shop, '--backup-changes-every', '60']);
+    group.advance(5000);
+    for (const value of ['first', 'last']) group.ask(group.leader, 'SET', 'key', value);
+    for (const { machine } of [group.leader, ...group.followers]) {
+      machine.signal('SIGTERM');
+      group.advance(gapMs);
+    }
+    group.until('all have stopped', () => group.members.every(({ machine }) => !machine.isRunning));
+    const from = [...s3, '--restore-from', 's3://bucket/shop'];
+    assert.equal(new Outsider(group, 'restored', from, withWeb(bucket)).ask('GET', 'key'), 'last');
+  });
+}
 
 test('a restored group continues the backup within seconds', () => {
   const bucket = new SimBucket(1);

@@ -12,7 +12,14 @@ const s3 = [
   ...['--backup-s3-endpoint', 'http://127.0.0.1:1', '--backup-s3-access-key', 'k'],
   ...['--backup-s3-secret-key', 's'],
 ];
-const snapshotsOnly = ['--backup-to', 's3://bucket', '--backup-name', 'shop'];
+const snapshotsOnly = [
+  '--backup-to',
+  's3://bucket',
+  '--backup-name',
+  'shop',
+  '--backup-changes-every',
+  '0',
+];
 const backingUp = [...snapshotsOnly, '--backup-changes-every', '1'];
 const restoring = ['--restore-from', 's3://bucket/shop'];
 const keys = Array.from({ length: 16 }, (_, i) => keyIn(1024 * i, 1024 * i + 1023));

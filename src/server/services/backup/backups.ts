@@ -9,6 +9,7 @@
  *     recent changes, and upload those that a failed leader did not.
  * (4) A sole server has no other to complete its backup. It uploads no change that a restore could
  *     not reach, ends each run at a mark, and continues from there in its next run.
+ * (5) A primary uploads only while it is the directory's writer (writer/lease.ts).
  */
 
 import { Failure } from '../../../common/platform/failure.ts';
@@ -21,7 +22,7 @@ import { GroupSettings } from './group-settings.ts';
 import { type BackupActivity, BackupHealth, type BackupRole } from './health.ts';
 import { lookUpHistory } from './history/lookup.ts';
 import { Provenance } from './history/provenance.ts';
-import { appliesStream, type BackupHost } from './host.ts';
+import { type AdmissionSteps, appliesStream, type BackupHost } from './host.ts';
 import { ListingSchedule } from './listing-schedule.ts';
 import { isMark } from './names.ts';
 import { findLogEnd } from './resumption.ts';
@@ -30,13 +31,15 @@ import { Snapshotter } from './snapshotter.ts';
 import { isDirectory } from './stores.ts';
 import { StreamTime } from './stream-time.ts';
 import { sharedDirectory, type Target } from './target.ts';
+import { Admission } from './writer/admission.ts';
+import type { Lease, Uploader } from './writer/lease.ts';
 
 /** A listing older than this is refreshed before a backup, in case another server has made one. */
 const freshUsMax = 2_000_000;
 /** After this long without a tick between other snapshots, a backup starts right after one. */
 const blockedUsMax = 60_000_000;
 
-export class Backups implements BackupActivity {
+export class Backups implements BackupActivity, Uploader {
   /** Undefined while backups are off. */
   health: BackupHealth | undefined;
   /** See (4). It has no effect while the server is a replica, or has one that makes backups. */
@@ -50,11 +53,14 @@ export class Backups implements BackupActivity {
   readonly snapshotter: Snapshotter;
   readonly time: StreamTime;
   readonly provenance: Provenance;
+  readonly runTokens = new Set<string>();
   readonly #server: BackupHost;
   readonly #continuity: Continuity;
   readonly #listings: ListingSchedule;
   #target: Target | undefined;
   #sender: ChangeSender | undefined;
+  /** The stream that was handed over last. It may still be uploading. */
+  #formerSender: ChangeSender | undefined;
   /** Undefined outside Raft mode. */
   #settings: GroupSettings | undefined;
   #isListing = false;
@@ -62,6 +68,8 @@ export class Backups implements BackupActivity {
   #unblockedUs = 0;
   /** The server's `dirty` counter at the previous tick. */
   #dirty = 0;
+  /** The server's count of changes when `flush` last ended a change file. */
+  #flushedChanges: number | undefined;
 
   constructor(server: BackupHost) {
     this.#server = server;
@@ -101,13 +109,25 @@ export class Backups implements BackupActivity {
     return this.#sender;
   }
 
+  get lease(): Lease | undefined {
+    return this.#target?.lease;
+  }
+
+  /** Returns undefined unless the server would be the writer of the backup that it restores. */
+  admission(): AdmissionSteps | undefined {
+    const { cluster, config } = this.#server;
+    // A cluster node that restores a backup founds another shard.
+    if (cluster !== undefined || config.replicaOf() !== undefined) return undefined;
+    return this.#target && new Admission(this.#server, this.#target, this.provenance);
+  }
+
   get settingsError(): string | undefined {
     return this.#settings?.error;
   }
 
   get role(): BackupRole {
     const { config, engine } = this.#server;
-    if (this.#isFollower) return 'standby';
+    if (this.#isFollower || this.lease?.problem !== undefined) return 'standby';
     if (this.#sender?.hasBase === true) return 'active';
     if (config.enumeration('backup-by') === 'replica' && this.#hasBackupReplica) return 'delegated';
     const waits = config.integer('backup-changes-every') > 0 && this.#sender === undefined;
@@ -128,18 +148,53 @@ export class Backups implements BackupActivity {
     return engine.keyspace.databases.every(({ size }) => size === 0);
   }
 
-  get #actsAlone(): boolean {
-    return this.isSole && !appliesStream(this.#server) && this.#backupReplicas === 0;
+  /** True if no other server can complete the backup. */
+  get #isAlone(): boolean {
+    const { isRaftMember } = this.#server.replication;
+    return !isRaftMember && !appliesStream(this.#server) && !this.hasBackupReplicas;
   }
 
-  /** Makes a sole server start whatever the backup needs to become current, without any backoff. */
+  get #actsAlone(): boolean {
+    return this.isSole && this.#isAlone;
+  }
+
+  get hasBackupReplicas(): boolean {
+    return this.#backupReplicas > 0;
+  }
+
+  get #isContinuous(): boolean {
+    return this.#server.config.integer('backup-changes-every') > 0;
+  }
+
+  /** True if only a snapshot by this server can bring its writes into the backup. */
+  get lacksSnapshot(): boolean {
+    const { engine, replication } = this.#server;
+    const { changes } = engine.stats;
+    const { lease, snapshotter } = this;
+    if (lease === undefined || (!lease.mayUpload && lease.phase !== 'opening')) return false;
+    if (snapshotter.schedule === undefined || this.role !== 'active' || this.isUnassigned)
+      return false;
+    if (this.#isContinuous) {
+      // The peers of a replica or a Raft member upload the changes.
+      if (this.#sender?.hasBase === true || replication.isReplica || engine.mode.isRaft)
+        return false;
+    } else if (this.#requestRefusal() !== undefined) return false;
+    else if (snapshotter.storedChanges !== undefined) return snapshotter.storedChanges !== changes;
+    const isEmpty = engine.keyspace.databases.every(({ size }) => size === 0);
+    return changes > 0 || snapshotter.isRunning || !(lease.wasComplete || isEmpty);
+  }
+
+  /** Makes the server start whatever the backup needs to become current, without any backoff. */
   hurry(): void {
-    const { config, engine } = this.#server;
-    if (!this.#actsAlone) return;
-    this.#target?.takeOver();
+    if (this.#actsAlone) this.#target?.takeOver();
     this.snapshotter.forgetFailures();
-    const isContinuous = config.integer('backup-changes-every') > 0;
-    if (!isContinuous && engine.stats.dirty > 0) this.requestSnapshot();
+    this.#sender?.hurry();
+    this.#requestMissingSnapshot();
+  }
+
+  #requestMissingSnapshot(): void {
+    if (!this.#isContinuous && this.lacksSnapshot && !this.snapshotter.isRunning)
+      this.requestSnapshot();
   }
 
   /**
@@ -147,12 +202,45 @@ export class Backups implements BackupActivity {
    */
   get isCurrent(): boolean {
     const { isPruning, isRunning, requestStatus, schedule } = this.snapshotter;
-    if (!this.#actsAlone) return true;
+    const { lease } = this;
+    if (!this.#actsAlone || lease === undefined) return true;
+    if (!lease.mayUpload) return lease.phase !== 'opening';
     if (this.#isBusy || isRunning || isPruning || this.#target?.listedUs === undefined)
       return false;
     if (schedule === undefined) return true;
-    const isContinuous = this.#server.config.integer('backup-changes-every') > 0;
-    return requestStatus !== 'pending' && (!isContinuous || this.#sender?.hasBase === true);
+    return requestStatus !== 'pending' && (!this.#isContinuous || this.#sender?.hasBase === true);
+  }
+
+  get readiness(): Uploader['readiness'] {
+    const isReady = this.#isContinuous
+      ? this.#sender?.hasBase === true
+      : !this.snapshotter.isRunning;
+    if (isReady && !this.#server.engine.isLoading) return 'ready';
+    return this.snapshotter.error === undefined ? 'busy' : 'failing';
+  }
+
+  flush(): boolean {
+    const { engine } = this.#server;
+    const sender = this.#sender;
+    if (engine.isLoading) return false;
+    if (this.#flushedChanges !== engine.stats.changes) {
+      this.hurry();
+      // A snapshot that is still being uploaded must not be later than the last change file.
+      if (sender?.hasBase === true) {
+        this.#continuity.mark();
+        sender.cut();
+      }
+      this.#flushedChanges = engine.stats.changes;
+    }
+    this.#requestMissingSnapshot();
+    return this.#isComplete;
+  }
+
+  /** True if the destination has every write, and no upload can still add one. */
+  get #isComplete(): boolean {
+    const sender = this.#sender;
+    if (sender?.hasBase === true) return sender.unsentBytes === 0 && sender.queuedMs === undefined;
+    return !this.lacksSnapshot && !this.snapshotter.isRunning;
   }
 
   /** See `Target.probeSilenceMs`. */
@@ -196,7 +284,8 @@ export class Backups implements BackupActivity {
     this.#sender = undefined;
     this.#settings = undefined;
     this.#continuity.end();
-    this.#target = openTarget(this.#server);
+    this.#target?.lease.close();
+    this.#target = openTarget(this.#server, this);
     this.health = this.#target && new BackupHealth(this.#server, this, this.#target);
     this.snapshotter.destinationChanged();
     // A primary makes the backups itself unless a replica announces that it makes them. That
@@ -209,6 +298,8 @@ export class Backups implements BackupActivity {
     this.health?.tick();
     if (this.snapshotter.request === 'waiting' && this.#requestRefusal() !== undefined)
       this.snapshotter.request = 'err';
+    // A server that has been admitted as the writer must answer while it loads the data.
+    if (engine.isLoading && this.lease?.phase === 'held') this.lease.tick();
     if (engine.isLoading || !replication.hasData) return;
     this.provenance.tick(this.isOn);
     if (this.#target === undefined) {
@@ -221,10 +312,36 @@ export class Backups implements BackupActivity {
     if (shard?.backup.isOutside === true) return;
     if (isGrouped && this.#target.directory !== sharedDirectory(this.#server, name))
       this.#openDestination();
-    if (!this.#knowsHistory(this.#target)) return;
-    const target = this.#target;
+    if (this.#knowsHistory(this.#target) && this.#isWriter(this.#target))
+      this.#upload(this.#target);
+  }
+
+  /** See (5). */
+  #isWriter(target: Target): boolean {
+    const { audit, lease } = target;
+    // A server with nothing to store must not leave a directory behind.
+    const isUnneeded =
+      (this.isUnassigned && this.snapshotter.request !== 'waiting') ||
+      (!target.isShareable && lease.phase === 'opening' && this.role === 'delegated');
+    if (!isUnneeded || appliesStream(this.#server)) lease.tick();
+    if (lease.phase !== 'yielding') this.#flushedChanges = undefined;
+    if (lease.mayUpload || lease.phase === 'rejected') audit.tick();
+    if (audit.isDamaged && this.snapshotter.mayRetry && !this.snapshotter.isRunning)
+      this.requestSnapshot();
+    if (lease.problem !== undefined && !lease.mayUpload) {
+      this.#endStream();
+      this.#continuity.end();
+    } else if (lease.phase === 'opening' && !this.mayResume && this.#isContinuous) {
+      // A replica's change log goes on meanwhile.
+      this.#server.replication.stream.isStamped = true;
+      this.#continuity.tick(target, this.#takeChanged());
+    }
+    return lease.mayUpload;
+  }
+
+  #upload(target: Target): void {
+    const { config, engine, replication } = this.#server;
     this.#storeSettings(target);
-    if (target.rivals.tick()) this.requestSnapshot();
     const everySeconds = config.integer('backup-changes-every');
     if (this.#resumes(target)) return;
     const hasChanged = this.#takeChanged();
@@ -286,14 +403,14 @@ export class Backups implements BackupActivity {
 
   #newSender({ directory, store }: Target, id: string): ChangeSender {
     const { time } = this;
-    const awaitsBase = this.#actsAlone;
+    const awaitsBase = this.#isAlone;
     return new ChangeSender({ server: this.#server, time, store, directory, id, awaitsBase });
   }
 
   /** Returns false while the history of the data is unknown. It may replace the target. */
   #knowsHistory(target: Target): boolean {
     const { provenance } = this;
-    if (provenance.isSettled) {
+    if (provenance.origin !== undefined) {
       this.#joinHistory(false);
       return true;
     }
@@ -321,9 +438,9 @@ export class Backups implements BackupActivity {
 
   /** Makes the target that of the data's history. `withdraws` if the former was a false start. */
   #joinHistory(withdraws: boolean): void {
-    const { isSettled, origin } = this.provenance;
+    const { origin } = this.provenance;
     const former = this.#target?.history;
-    if (former === undefined || origin === undefined || !isSettled) return;
+    if (former === undefined || origin === undefined) return;
     if (former.origin !== undefined && former.origin.id !== origin.id) {
       const { log } = this.#server;
       log.write('notice', `The backup continues as history ${origin.id}`);
@@ -360,7 +477,8 @@ export class Backups implements BackupActivity {
    */
   #markForReplicas(): void {
     const { config, replication } = this.#server;
-    const everySeconds = config.integer('backup-changes-every');
+    const isWanted = this.isOn || this.hasBackupReplicas || config.isGiven('backup-changes-every');
+    const everySeconds = isWanted ? config.integer('backup-changes-every') : 0;
     replication.stream.isStamped = everySeconds > 0;
     if (everySeconds > 0) this.#continuity.markIfDue(everySeconds, this.#takeChanged());
   }
@@ -389,10 +507,8 @@ export class Backups implements BackupActivity {
 
   /** Recovers recent changes after the server has started from its AOF. */
   recall(): void {
-    const isContinuous = this.#server.config.integer('backup-changes-every') > 0;
     // The changes of an earlier run belong to that run's history.
-    const { isContinued, isSettled } = this.provenance;
-    if (this.isOn && isContinuous && (isContinued || !isSettled)) this.#continuity.recall();
+    if (this.isOn && this.#isContinuous && this.provenance.mayContinue) this.#continuity.recall();
     this.#joinHistory(false);
   }
 
@@ -440,7 +556,8 @@ export class Backups implements BackupActivity {
       snapshots.running === 'raft' && engine.monotonicUs() - this.#unblockedUs > blockedUsMax;
     if (saving.isRunning || (isBlocked && !isExporting && !isStarved)) return;
     // Writes are paused, for example before a shutdown.
-    if (engine.pause.isActive(nowMs) && !this.isAwaited) return;
+    const isAwaited = this.isAwaited || target.lease.phase === 'yielding';
+    if (engine.pause.isActive(nowMs) && !(isAwaited && this.lacksSnapshot)) return;
     if (isContinuous && this.#isListDue(target)) {
       this.#list(target);
       return;
@@ -521,7 +638,6 @@ export class Backups implements BackupActivity {
     // A leader that has been replaced without knowing it cannot commit this entry, so it does not
     // store old data under the current time.
     if (server.replication.isRaftMember) server.replication.annotate([`${timeMark}${time.nowMs}`]);
-    if (this.provenance.snapshotStarts()) target.history.recordUnchanged();
     // Start the change log in the same event as the snapshot, so that no change is missed.
     if (isContinuous) this.#sender ??= this.#newSender(target, target.newStream());
     this.snapshotter.start(target, {
@@ -563,6 +679,7 @@ export class Backups implements BackupActivity {
     if (this.#sender === undefined) return;
     target.handOver(this.#sender.id);
     this.#sender.endComplete();
+    if (this.#sender.hasBase) this.#formerSender = this.#sender;
     this.#sender = undefined;
   }
 
@@ -583,37 +700,43 @@ export class Backups implements BackupActivity {
       cancelLimit();
       this.#server.event(() => this.#stop(done));
     };
-    const target = this.#target;
     const silenceMs = (): number => this.probeSilenceMs();
     const cancelLimit = limitUpload(platform.clock, { earlierMs, silenceMs }, end);
-    const isContinuous = this.#server.config.integer('backup-changes-every') > 0;
-    const uploadsBuffer = (): boolean =>
-      target !== undefined && isContinuous && this.#continuity.finish(target, end);
-    const sent = (): void => {
-      if (isOver) return;
-      let isMore = false;
-      this.#server.event(() => {
-        isMore = uploadsBuffer();
-      });
-      if (!isMore) end();
+    const { lease } = this;
+    const uploaded = (): void => {
+      if (!isOver && lease?.mayUpload === true && this.#isComplete) lease.stop(end);
+      else end();
     };
+    const uploadRest = (): void => (isOver ? undefined : this.#uploadRest(uploaded));
+    // A Raft leader gives up its role just before it shuts down.
+    if (lease?.mayUpload !== true) end();
+    else if (this.#formerSender?.finish(() => this.#server.event(uploadRest)) !== true)
+      uploadRest();
+  }
+
+  #uploadRest(done: () => void): void {
+    const target = this.#target;
+    const later = (): void => this.#server.event(done);
+    const uploadBuffer = (): void => {
+      if (!(target && this.#isContinuous && this.#continuity.finish(target, later))) done();
+    };
+    const hasBase = this.#sender?.hasBase === true;
     // A file without a snapshot before it would leave a gap, even if it has no changes.
-    const isNew = !this.provenance.isContinued && !appliesStream(this.#server);
-    if (isNew && this.#sender?.hasBase !== true && this.#server.engine.stats.changes === 0)
+    if (this.#isAlone && !hasBase) {
       this.#endStream();
-    else if (this.#actsAlone) {
-      if (this.#sender?.hasBase === true) this.#continuity.mark();
-      if (this.#sender?.hasBase === true && this.#sender.finish(end)) return;
-    } else if (this.#sender?.finish(sent) === true || uploadsBuffer()) return;
-    cancelLimit();
-    this.#stop(done);
+      if (this.provenance.mayContinue && !this.isSole) uploadBuffer();
+      else done();
+    } else if (this.#actsAlone || (this.#isAlone && this.provenance.tokens !== undefined)) {
+      this.#continuity.mark();
+      if (this.#sender?.finish(later) !== true) done();
+    } else if (this.#sender?.finish(() => this.#server.event(uploadBuffer)) !== true)
+      uploadBuffer();
   }
 
   /** Leaves neither a local copy nor a helper process behind. */
   #stop(done: () => void): void {
     const { config, platform } = this.#server;
     const { snapshotter } = this;
-    if (this.isOn) this.provenance.save();
     snapshotter.isStopping = true;
     snapshotter.staging.release();
     const usesMount = [config.text('backup-to'), config.text('restore-from')].some(isDirectory);

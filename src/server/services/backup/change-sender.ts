@@ -276,6 +276,11 @@ export class ChangeSender {
     return true;
   }
 
+  /** Ends the backoff after a failed upload. */
+  hurry(): void {
+    this.#failures = 0;
+  }
+
   #reportEmpty(): void {
     if (this.#isSending || (!this.#queue.isEmpty && this.#failures === 0)) return;
     const done = this.#whenEmpty;

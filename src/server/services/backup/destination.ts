@@ -4,6 +4,7 @@ import { Failure } from '../../../common/platform/failure.ts';
 import type { BackupHost } from './host.ts';
 import { accessOf, isDirectory, openStore, privateMode } from './stores.ts';
 import { Target } from './target.ts';
+import type { Uploader } from './writer/lease.ts';
 
 /** If any of these directives changes, the destination is opened and listed again. */
 export const destinationDirectives = [
@@ -19,13 +20,13 @@ export const destinationDirectives = [
 ] as const;
 
 /** Returns undefined if backups are off. */
-export function openTarget(server: BackupHost): Target | undefined {
+export function openTarget(server: BackupHost, uploader: Uploader): Target | undefined {
   const { config, platform } = server;
   const to = config.text('backup-to');
   platform.mount?.keep?.(isDirectory(to));
   if (to === '') return undefined;
   const store = openStore(platform, to, { ...accessOf(config), dataMode: () => dataMode(server) });
-  return new Target(server, store, config.text('backup-name'));
+  return new Target(server, store, uploader);
 }
 
 export function recipientError({ config, platform }: BackupHost): string | undefined {

@@ -6,6 +6,7 @@
  *     whatever the cause: a failing or hanging destination, a lost primary, or another server that
  *     has stopped making the backups.
  * (2) The data of a replica is only as recent as the last thing it received from its primary.
+ * (3) Recent data is useless if a restore would be refused; `history/audit.ts` checks that.
  */
 
 import { isoText } from '../../../common/base/calendar.ts';
@@ -203,11 +204,17 @@ export class BackupHealth {
     // A failed attempt no longer matters once another server has taken over.
     const ownError =
       settingsError ?? (role === 'active' ? (snapshotter.error ?? this.#silenceError) : undefined);
-    const error = changesError ?? ownError ?? (isStale ? this.#staleText(safeMs) : '');
+    const { audit, lease } = this.#target;
+    const error =
+      lease.problem ??
+      changesError ??
+      ownError ??
+      audit.problem ??
+      (isStale ? this.#staleText(safeMs) : '');
     const isBehind = isLost || isStale || (sender?.unsentBytes ?? 0) > 0;
     const streams = sender?.hasBase === true ? 'ok' : 'waiting';
     const changesStatus = changesError === undefined ? streams : 'err';
-    const working = safeMs === undefined ? 'pending' : 'ok';
+    const working = safeMs === undefined || audit.isPending ? 'pending' : 'ok';
     return {
       health: error === '' ? working : 'err',
       error,

@@ -1,5 +1,6 @@
 /** The interfaces through which the backup service uses the server that it runs in. */
 
+import type { Done } from '../../../common/platform/failure.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import type { Config } from '../../../database/engine/config/config.ts';
 import type { Engine } from '../../../database/engine/engine.ts';
@@ -35,9 +36,10 @@ export interface BackupHost extends ServiceHost {
   readonly directory: {
     readonly budget: Pick<Budget, 'addHolder' | 'requestFree'>;
     readonly path: string;
-    readonly rdbPath: string;
   };
 
+  /** `replaced` makes writes fail with this error reply, or ends that. */
+  readonly refusals: { replaced(reply: string | undefined): void };
   readonly feed: ChangeFeed;
   /** Must be called after a consumer of changes (a `FeedStream`) is added to `feed` or removed. */
   feedChanged(): void;
@@ -133,6 +135,13 @@ export function isCommitted({ replication }: BackupHost, offset: number): boolea
   return offset <= replication.history.committedOffset;
 }
 
+/** See writer/admission.ts. */
+export interface AdmissionSteps {
+  enter(done: Done<undefined>): void;
+  confirm(done: Done<undefined>): void;
+  leave(done: () => void): void;
+}
+
 /** A server that starts from a backup. */
 export interface RestoreHost extends ServiceHost {
   readonly loading: Pick<Loading, 'begin'>;
@@ -143,6 +152,7 @@ export interface RestoreHost extends ServiceHost {
       readonly recordedId: string | undefined;
       restoring(beginning: Beginning): void;
     };
+    admission(): AdmissionSteps | undefined;
   };
   readonly dataFiles: { readonly outdatedRdbMs: number };
   readonly cluster: BackupHost['cluster'];

@@ -17,6 +17,8 @@ export interface BackupDirectory {
 export interface ListingQuery extends NameRange {
   /** Only the first and the last `edgeFiles` change files of the range are certain to be listed. */
   readonly edgeFiles?: number;
+  /** See `Scan`. */
+  readonly isAside?: boolean;
 }
 
 type Listed = Done<readonly StoredFile[]>;

@@ -71,13 +71,34 @@ export function findBackup(server: RestoreHost, done: Found): void {
     if (isIfEmpty) refuse(done, 'restore-if-empty requires restore-from');
     else done(undefined);
   } else if (hasFiles instanceof Failure) refuse(done, `the data directory: ${hasFiles.message}`);
-  else if (!hasFiles || (ownRdbMs(server) > 0 && reliesOnBackup(server))) findSource(server, done);
-  else if (ownRdbMs(server) > 0) findOwnHistory(server, done);
+  else if (!hasFiles || (ownRdbMs(server) > 0 && reliesOnBackup(server)))
+    asWriter(server, findSource, done);
+  else if (ownRdbMs(server) > 0) asWriter(server, findOwnHistory, done);
   else if (isIfEmpty) loadOwnFiles(server, done);
   else {
     const advice = 'Start without --restore-from, or with --restore-if-empty yes, to load it';
     refuse(done, `the data directory is not empty. ${advice}`);
   }
+}
+
+/** Runs `find` once the server's own backup has no other writer; see writer/admission.ts. */
+function asWriter(server: RestoreHost, find: typeof findSource, done: Found): void {
+  const admission = isOwnDestination(server) ? server.backups.admission() : undefined;
+  if (admission === undefined) {
+    find(server, done);
+    return;
+  }
+  const hadFiles = hasDataFiles(server);
+  const settle: Found = (found) => {
+    const proceed = (): void => server.event(() => done(found));
+    if (found instanceof Failure) admission.leave(() => done(found));
+    else if (found !== undefined && 'restore' in found) {
+      found.restore.admission = admission;
+      done(found);
+    } else if (found === undefined && hadFiles) admission.leave(proceed);
+    else admission.confirm((failed) => (failed ? refuse(done, failed.message) : proceed()));
+  };
+  admission.enter((failed) => (failed ? refuse(done, failed.message) : find(server, settle)));
 }
 
 function loadOwnFiles(server: RestoreHost, done: Found): void {

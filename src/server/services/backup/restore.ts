@@ -24,6 +24,7 @@ import {
 } from '../../../database/persistence/aof/manifest.ts';
 import { publish } from '../../../database/persistence/directory/publish.ts';
 import type { RestorePlan } from './catalog.ts';
+import type { AdmissionSteps } from './host.ts';
 import type { BackupFile } from './names.ts';
 import { ChangesScan } from './segment.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
@@ -63,6 +64,8 @@ export function restoredLog(logName: string): LogParts & { readonly manifest: Ma
 }
 
 export class Restore {
+  /** If set, it must confirm the restore before the files get their final names. */
+  admission: AdmissionSteps | undefined;
   readonly #disk: Disk;
   readonly #source: RestoreSource;
 
@@ -81,7 +84,11 @@ export class Restore {
       if (failed === undefined) publish(this.#disk, { from: temporary, to: path }, done);
       else this.#disk.unlink(temporary, () => done(failed));
     };
-    this.#copySnapshot(temporary, ended, () => begun?.(temporary));
+    this.#copySnapshot(
+      temporary,
+      (failed) => this.#confirm(failed, ended),
+      () => begun?.(temporary),
+    );
   }
 
   /** Reads and checks the snapshot, but writes nothing. */
@@ -114,13 +121,20 @@ export class Restore {
   toParts({ base, increment }: LogParts, done: Done<RestoredLog>): void {
     this.#copySnapshot(base, (failed) => {
       if (failed !== undefined) {
-        done(failed);
+        this.#confirm(failed, () => done(failed));
         return;
       }
-      this.#copyChanges(increment, (changesBytes) =>
-        done(changesBytes instanceof Failure ? changesBytes : { changesBytes }),
-      );
+      this.#copyChanges(increment, (changesBytes) => {
+        if (changesBytes instanceof Failure) this.#confirm(changesBytes, () => done(changesBytes));
+        else this.#confirm(undefined, (vetoed) => done(vetoed ?? { changesBytes }));
+      });
     });
+  }
+
+  #confirm(failed: Failure | undefined, done: Done<undefined>): void {
+    if (this.admission === undefined) done(failed);
+    else if (failed === undefined) this.admission.confirm(done);
+    else this.admission.leave(() => done(failed));
   }
 
   #copySnapshot(path: string, done: Done<undefined>, begun = (): void => {}): void {

@@ -1,9 +1,9 @@
 /** How long a shutdown waits for the backup. */
 import type { Clock } from '../../../common/platform/clock.ts';
-import type { ChangeSender } from './change-sender.ts';
-import type { BackupRole } from './health.ts';
 import type { BackupHost } from './host.ts';
 import type { Snapshotter } from './snapshotter.ts';
+import type { Lease } from './writer/lease.ts';
+import { answerUsMax } from './writer/signals.ts';
 
 /** The final save follows, and a container is usually killed after 10 seconds. */
 const snapshotMsMax = 5000;
@@ -16,50 +16,52 @@ const finishPollMs = 500;
 
 interface Awaited {
   isAwaited: boolean;
-  readonly isOn: boolean;
   readonly isSole: boolean;
-  readonly isUnassigned: boolean;
-  readonly role: BackupRole;
-  readonly sender: ChangeSender | undefined;
+  readonly lacksSnapshot: boolean;
+  readonly lease: Lease | undefined;
   readonly snapshotter: Snapshotter;
+  hurry(): void;
   tick(): void;
 }
 
 type Host = BackupHost & { readonly backups: Awaited };
 
 /**
- * Lets a primary store the first snapshot of its run, without which a restore may be unable to
- * reach the writes of that run. Must be called in a server event, after writes have stopped.
+ * Lets the server store the snapshot without which a restore could not reach its last writes. Must
+ * be called in a server event, after writes have stopped.
  */
-export function awaitFirstSnapshot(
-  server: Host,
-  done: (waitedMs: number) => void,
-  startUs = server.engine.monotonicUs(),
-): void {
-  const { backups, engine, log, platform } = server;
-  const waitedMs = (engine.monotonicUs() - startUs) / 1000;
-  const isLacking = lacksSnapshot(server);
-  backups.isAwaited =
-    isLacking && waitedMs < snapshotMsMax && backups.snapshotter.error === undefined;
-  if (backups.isAwaited) {
-    backups.tick();
-    const again = (): void => awaitFirstSnapshot(server, done, startUs);
-    platform.clock.after(snapshotPollMs, () => server.event(again));
-    return;
-  }
-  if (isLacking)
-    log.write('warning', 'The backup has no snapshot of this run, and may lack writes');
-  done(waitedMs);
+export function awaitSnapshot(server: Host, done: (waitedMs: number) => void): void {
+  const { backups, config, engine, log, platform } = server;
+  const startUs = engine.monotonicUs();
+  // Soon after a crash, the server still asks whether its predecessor lives. That wait is added,
+  // unless it would endanger a final save on which the data depends.
+  const needsSave = !config.bool('appendonly') && config.savePoints().length > 0;
+  let fromUs = startUs;
+  const poll = (): void => {
+    const nowUs = engine.monotonicUs();
+    if (backups.lease?.isAsking && !needsSave) fromUs = Math.min(nowUs, startUs + answerUsMax);
+    const waitedMs = (nowUs - fromUs) / 1000;
+    const isLacking = lacksSnapshot(server);
+    backups.isAwaited =
+      isLacking && waitedMs < snapshotMsMax && backups.snapshotter.error === undefined;
+    if (backups.isAwaited) {
+      backups.hurry();
+      backups.tick();
+      platform.clock.after(snapshotPollMs, () => server.event(poll));
+      return;
+    }
+    if (isLacking) log.write('warning', 'The backup lacks the last writes: no snapshot was stored');
+    done(waitedMs);
+  };
+  if (lacksSnapshot(server)) backups.hurry();
+  poll();
 }
 
 function lacksSnapshot({ backups, config, engine, replication }: Host): boolean {
-  // An embedded database has already waited. The other roles have peers with the same data.
-  if (backups.isSole || replication.isReplica || engine.mode.isRaft) return false;
-  if (engine.isLoading || !replication.hasData || engine.gates.busy !== undefined) return false;
-  const isContinuous = config.integer('backup-changes-every') > 0;
-  if (!backups.isOn || !isContinuous || backups.snapshotter.schedule === undefined) return false;
-  if (engine.stats.changes === 0 || backups.sender?.hasBase === true) return false;
-  return backups.role === 'active' && !backups.isUnassigned;
+  // An embedded database has already waited for the start of its change log.
+  if (backups.isSole && config.integer('backup-changes-every') > 0) return false;
+  if (engine.isLoading || !replication.hasData) return false;
+  return engine.gates.busy === undefined && backups.lacksSnapshot;
 }
 
 /**

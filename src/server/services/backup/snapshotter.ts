@@ -47,6 +47,7 @@ interface RunningSnapshot extends LogPosition {
   readonly target: Target;
   readonly startedUs: number;
   readonly keys: number;
+  readonly changes: number;
   readonly recipients: string;
   readonly ownership: string | undefined;
 }
@@ -71,6 +72,8 @@ export class Snapshotter {
   /** The duration and size of the last successful snapshot. */
   latestSeconds = -1;
   latestBytes = 0;
+  /** The server's count of changes at that snapshot, if it went to the current destination. */
+  storedChanges: number | undefined;
   /** The state of the latest BGBACKUP. */
   request: 'none' | 'waiting' | 'running' | 'ok' | 'err' = 'none';
   readonly verification: Verification;
@@ -125,6 +128,7 @@ export class Snapshotter {
   }
 
   destinationChanged(): void {
+    this.storedChanges = undefined;
     this.#failures = 0;
     if (this.requestStatus === 'pending') this.request = 'err';
   }
@@ -163,6 +167,7 @@ export class Snapshotter {
       target,
       startedUs: engine.monotonicUs(),
       keys: engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0),
+      changes: engine.stats.changes,
       recipients: this.#recipients,
       ownership: this.#server.shard?.backup.ownership,
     };
@@ -263,7 +268,10 @@ export class Snapshotter {
     this.error = undefined;
     if (this.request === 'running') this.request = 'ok';
     this.#latestRecipients = running.recipients;
-    running.target.lastMs = running.atMs;
+    this.storedChanges = running.changes;
+    const { atMs, number, stream } = running;
+    running.target.audit.snapshot = { name: snapshotName(running), atMs, number, stream };
+    running.target.lastMs = atMs;
     running.target.advanceSafeTime(running.atMs);
     this.latestBytes = sizeBytes;
     this.latestSeconds = Math.floor((engine.monotonicUs() - running.startedUs) / 1_000_000);

@@ -22,6 +22,8 @@ export interface Scan extends NameRange {
   readonly atOnce?: number;
   /** True if the files may be read afterwards. The store may then use memory for each of them. */
   readonly isForReading?: boolean;
+  /** True for a small subdirectory, whose listing says nothing about the rest of the store. */
+  readonly isAside?: boolean;
 }
 
 /** Ends a scan that has wrongly relied on the order of a listing. The next one does not. */

@@ -20,14 +20,17 @@ import { slotRangesText } from '../../../topologies/cluster/slot-migration/slot-
 import { backupFiles } from './catalog.ts';
 import { skewMsMax } from './change-buffer.ts';
 import { defaultName, hostAndPort, shardDirectory } from './default-name.ts';
+import { Audit } from './history/audit.ts';
 import { Membership, writerDigits } from './history/membership.ts';
-import { RivalWatch } from './history/rival-watch.ts';
+import { shardOf } from './history/records.ts';
 import type { BackupHost } from './host.ts';
 import { changesUpTo, hasSnapshot, listBack, listSome, nameFrom } from './listing.ts';
 import { type BackupFile, type ChangesFile, handoverName, slotsName, timeOfName } from './names.ts';
 import { Pruner } from './pruning/pruner.ts';
 import { nameLine } from './segment.ts';
 import type { BackupStore, StoredFile } from './store.ts';
+import { Lease, type Uploader } from './writer/lease.ts';
+import { Signals } from './writer/signals.ts';
 
 /**
  * An idle server uploads a file once a minute. A stream with no new file for 2 minutes counts as
@@ -57,7 +60,9 @@ export class Target {
   readonly directory: string;
   readonly pruner: Pruner;
   readonly history: Membership;
-  readonly rivals: RivalWatch;
+  readonly signals: Signals;
+  readonly lease: Lease;
+  readonly audit: Audit;
   /** The monotonic time of the last listing, or undefined before the first. */
   listedUs: number | undefined;
   /** When the last successful listing began. It may lack the files that were stored since. */
@@ -93,21 +98,31 @@ export class Target {
   /** The streams whose servers ask for a successor. */
   readonly #handedOver = new Set<string>();
   readonly #withSnapshot = new Set<string>();
+  /** The streams of this server's earlier runs, which may have had another host name. */
+  readonly #ended = new Set<string>();
+  readonly #uploader: Uploader;
   #streamCounter = 0;
   #isTakenOver = false;
   /** The epoch and slots that were last uploaded. */
   #slots = '';
 
-  constructor(server: BackupHost, store: BackupStore, name: string) {
+  constructor(server: BackupHost, store: BackupStore, uploader: Uploader) {
     const { cluster, config, engine } = server;
+    const name = config.text('backup-name');
     this.#server = server;
+    this.#uploader = uploader;
     this.store = store;
     this.isShareable = name !== '' || config.bool('cluster-enabled') || server.engine.mode.isRaft;
     const own = this.isShareable ? hostAndPort(server) : defaultName(server);
     this.directory = sharedDirectory(server, name) || own;
     const where = { store, directory: this.directory };
     this.history = new Membership(server, where, `${own} ${cluster?.cluster.myself.id ?? ''}`);
-    this.rivals = new RivalWatch(server, this.history);
+    this.signals = new Signals(server, () => {
+      const shard = shardOf(this.history.group);
+      return { store, directory: `${this.directory}/.writers${shard ? `-${shard}` : ''}` };
+    });
+    this.lease = new Lease(server, uploader, this);
+    this.audit = new Audit(server, this);
     this.pruner = new Pruner(where, this.history);
     this.#surveyedUs = engine.monotonicUs();
   }
@@ -178,6 +193,8 @@ export class Target {
     this.#noteSafe(files);
     this.listedChanges = files.filter((file) => file.is === 'changes');
     const { engine } = this.#server;
+    if (this.listedUs === undefined && this.#uploader.provenance.tokens !== undefined)
+      for (const { stream } of files) remember(this.#ended, stream);
     this.listedUs = engine.monotonicUs();
     this.listedMs = beganMs;
     this.lastMs = files.findLast(({ is }) => is === 'snapshot')?.atMs ?? this.lastMs;
@@ -189,6 +206,7 @@ export class Target {
       !this.#isTakenOver &&
       !stream.endsWith(noCounter) &&
       !this.history.isOwn(stream) &&
+      !this.#ended.has(stream) &&
       !this.#handedOver.has(stream);
     const other = files.findLast(({ stream }) => isOther(stream));
     if (other?.name === this.#otherUploader.name) return;

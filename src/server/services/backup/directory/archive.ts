@@ -57,9 +57,13 @@ export class Archive {
     });
   }
 
+  /** Lists a directory that has no archive. */
+  listAside(listing: Listing): Pages {
+    return this.#batches(listing, (files) => files);
+  }
+
   #listBranch(branch: Branch, listing: Listing): Pages {
-    if (branch.depth === levels.length)
-      return this.#batches({ ...listing, path: branch.path }, (files) => files);
+    if (branch.depth === levels.length) return this.listAside({ ...listing, path: branch.path });
     return chained((done) =>
       this.#children(branch, listing.range, (found) =>
         done(found instanceof Failure ? found : found.map((one) => this.#listBranch(one, listing))),

@@ -73,7 +73,8 @@ export class DirectoryStore implements BackupStore {
     const { after, before, except, isForReading, visit } = scan;
     const countMax = isForReading ? readerBatchFiles : batchFiles;
     const path = `${this.#root}/${directory}`;
-    const pages = this.#archive.list({ path, range: { after, before, except }, countMax });
+    const listing = { path, range: { after, before, except }, countMax };
+    const pages = scan.isAside ? this.#archive.listAside(listing) : this.#archive.list(listing);
     const read: Done<readonly StoredFile[]> = (files) => {
       if (files instanceof Failure) done(files);
       else if (files.length === 0) done(undefined);
@@ -167,12 +168,23 @@ export class DirectoryStore implements BackupStore {
         done(failed);
         return;
       }
-      this.#mount.call('mkdir', { path: path.slice(0, path.lastIndexOf('/')), mode }, (unmade) => {
-        if (unmade === undefined || unmade.code === 'EEXIST')
-          this.#mount.call('create', file, done);
-        else if (!isMissing(unmade)) done(unmade);
-        else done(new Failure('ENOENT', `${unmade.message}: ${this.#root} does not exist`));
-      });
+      this.#makeParent(path, mode, (unmade) =>
+        unmade === undefined ? this.#mount.call('create', file, done) : done(unmade),
+      );
+    });
+  }
+
+  #makeParent(child: string, mode: number, done: Done<undefined>): void {
+    const path = child.slice(0, child.lastIndexOf('/'));
+    const make = (next: Done<undefined>): void =>
+      this.#mount.call('mkdir', { path, mode }, (failed) =>
+        next(failed?.code === 'EEXIST' ? undefined : failed),
+      );
+    make((failed) => {
+      if (failed === undefined || !isMissing(failed)) done(failed);
+      else if (path.lastIndexOf('/') > this.#root.length)
+        this.#makeParent(path, mode, (unmade) => (unmade ? done(unmade) : make(done)));
+      else done(new Failure('ENOENT', `${failed.message}: ${this.#root} does not exist`));
     });
   }
 

@@ -16,7 +16,8 @@ export function ambiguityOf(sources: readonly BackupSource[]): Failure | undefin
     'EHISTORIES',
     `${name} holds ${rivals.length} histories, and none has replaced the others:\n` +
       rivals.map((history) => `  ${describeHistory(history)}\n`).join('') +
-      `To choose one, append its ID to the location, as in ${path}@${[...others, rivals[0].id]}`,
+      `To choose one, run starling-backup choose ${path}@ID. To read one without choosing, ` +
+      `append its ID to the location, as in ${path}@${[...others, 'ID']}`,
   );
 }
 

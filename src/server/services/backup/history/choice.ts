@@ -3,7 +3,11 @@
  * backup's location, as in `s3://bucket/shop@3f9a61c0`. A cluster may need several IDs, separated
  * by commas.
  */
-import type { History, HistoryTree } from './tree.ts';
+import { type Done, Failure } from '../../../../common/platform/failure.ts';
+import { forEachParallel } from '../../../../common/platform/parallel.ts';
+import { type BackupDirectory, listAll } from '../listing.ts';
+import { Records } from './records.ts';
+import { type History, HistoryTree } from './tree.ts';
 
 export interface HistoryWish {
   readonly ids: readonly string[];
@@ -44,4 +48,34 @@ export function chooseHistories(
     ({ shard }) => !named.some((one) => one.shard === shard),
   );
   return [...new Set([...chosen, ...rest])];
+}
+
+/** Sets aside every history that a restore could mean instead of `own`, and yields their IDs. */
+export function recordChoice(
+  where: BackupDirectory,
+  own: Pick<History, 'id' | 'shard'>,
+  done: Done<readonly string[]>,
+): void {
+  listAll(where, (stored) => {
+    if (stored instanceof Failure) {
+      done(stored);
+      return;
+    }
+    const choices = new Map<string, string>();
+    let records = new Records(stored);
+    // If a history is set aside, the one that it had replaced takes its place.
+    for (;;) {
+      const heads = new HistoryTree(records).add(stored).heads();
+      const other = heads.find(({ id, shard }) => id !== own.id && shard === own.shard);
+      if (other === undefined || choices.has(other.id)) break;
+      const name = records.choiceName(own.id, other.id);
+      choices.set(other.id, name);
+      records = new Records([...records.files, { name, sizeBytes: 0 }]);
+    }
+    const run = (name: string, next: Done<undefined>): void =>
+      where.store.put(where.directory, name, new Uint8Array(0), next);
+    forEachParallel([...choices.values()], { atOnce: 1, run }, (failed) =>
+      done(failed ?? [...choices.keys()]),
+    );
+  });
 }

@@ -9,15 +9,13 @@
  *     data. The new history has a parent only if it has at least half of the parent's keys.
  *     Otherwise a restore has to be told which is meant.
  * (3) A lone primary continues a backup without records only if it has written to that backup. Its
- *     directory could otherwise be a copy. That does not replace a backup with later writes.
+ *     directory could otherwise be a copy.
  */
 import { type Done, Failure } from '../../../../common/platform/failure.ts';
 import { settingsFiles } from '../group-files.ts';
 import type { BackupHost, GroupOrigin } from '../host.ts';
-import { type BackupDirectory, listSome, nameFrom } from '../listing.ts';
-import { parseName } from '../names.ts';
+import type { BackupDirectory } from '../listing.ts';
 import { listOutline } from '../pruning/outline.ts';
-import { isIdle } from '../segment.ts';
 import type { StoredFile } from '../store.ts';
 import { groupOf, type Membership } from './membership.ts';
 import { idDigits, none, type Origin, type Records, streamOf, unrecorded } from './records.ts';
@@ -30,8 +28,6 @@ export interface Question {
   readonly announced: string | undefined;
   /** True if the data is still that of `former`. */
   readonly isUnchanged: boolean;
-  /** When the loaded data files were last written, if they have no record. */
-  readonly filesMs: number | undefined;
 }
 
 type Directory = BackupDirectory & { readonly history: Membership };
@@ -71,37 +67,12 @@ export function lookUpHistory(
         files instanceof Failure ? done(files) : withRecords(files),
       );
     } else if (group !== undefined) done(ofGroup(group, { records, outline, nowMs }));
-    else dated(ofServer(server, question, { records, outline, nowMs, history }));
-  };
-  // See (3).
-  const dated = (origin: Origin): void => {
-    const { filesMs } = question;
-    if (origin.parent !== unrecorded.id || filesMs === undefined || server.replication.isReplica) {
-      answer(origin);
-      return;
-    }
-    // A change file is dated by the end of its interval.
-    const lastMs = filesMs + 1000 * (server.config.integer('backup-changes-every') + 1);
-    listSome({ directory, store }, { after: nameFrom(lastMs) }, (later) => {
-      if (later instanceof Failure) done(later);
-      else
-        answer(
-          later.some((file) => hasOtherData(file, keysOf(server)))
-            ? { ...origin, seenMs: filesMs }
-            : origin,
-        );
-    });
+    else answer(ofServer(server, question, { records, outline, nowMs, history }));
   };
   // A record precedes its server's files, so only a later listing of the records covers them all.
   const withRecords = (outline?: readonly StoredFile[]): void =>
     history.list((unlisted) => (unlisted === undefined ? decide(outline) : done(unlisted)));
   withRecords();
-}
-
-/** An idle server also stores snapshots, so only their key counts are evidence. */
-function hasOtherData(stored: StoredFile, keys: number): boolean {
-  const file = parseName(stored.name, stored.sizeBytes);
-  return file?.is === 'snapshot' ? file.keys !== keys : file?.is === 'changes' && !isIdle(stored);
 }
 
 function keysOf({ engine }: BackupHost): number {
@@ -118,7 +89,7 @@ interface Listing {
 function recorded(server: BackupHost, records: Records): Origin | undefined {
   const { history, id, isRaftMember, isReplica } = server.replication;
   const ofStream = (stream: string): string | undefined =>
-    records.all.find((one) => stream.startsWith(one.replicationId) && !records.isWithdrawn(one.id))
+    records.all.find((one) => stream.startsWith(one.replicationId) && !records.isSetAside(one.id))
       ?.id;
   if (isRaftMember) return records.originOf(records.ofGroup(groupOf(server)) ?? ofStream(id) ?? '');
   const former = ofStream(history.secondId);
@@ -158,7 +129,7 @@ function ofServer(
   // See (3).
   const isAlone = !replication.isReplica && replication.replicas.count === 0;
   if (isUpgrade && isAlone && !outline.some(({ name }) => history.isOwn(streamOf(name))))
-    return { id, kind: 'copied', parent: parent.id, seenMs: nowMs };
+    return { id, kind: 'data', parent: none, seenMs: nowMs };
   if (isUpgrade && (keys > 0 || !replication.isReplica || parent.keys === 0)) return unrecorded;
   if (parent === undefined || !replication.isReplica || !isKept)
     return { id, kind: 'data', parent: none, seenMs: nowMs };

@@ -9,7 +9,7 @@
 import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import { dayMs } from '../../../../common/base/calendar.ts';
 import { crc16 } from '../../../../common/base/crc16.ts';
-import { type Done, Failure } from '../../../../common/platform/failure.ts';
+import { type Done, Failure, failure } from '../../../../common/platform/failure.ts';
 import { forEachParallel } from '../../../../common/platform/parallel.ts';
 import type { BackupHost } from '../host.ts';
 import { type BackupDirectory, listSome } from '../listing.ts';
@@ -69,6 +69,15 @@ export class Membership {
   /** True if the server may store files. */
   get isEntered(): boolean {
     return this.#entered !== undefined && this.#entered === this.#recordName();
+  }
+
+  get isListed(): boolean {
+    return this.#isListed;
+  }
+
+  /** True if an operator has chosen another history. */
+  get isRejected(): boolean {
+    return this.origin !== undefined && this.records.isRejected(this.origin.id);
   }
 
   list(done: Done<undefined>): void {
@@ -138,7 +147,7 @@ export class Membership {
         // The record may have been stored nevertheless, and a bucket may refuse to overwrite it.
         if (failed !== undefined) this.#isListed = false;
         else {
-          const files = this.records.all.map(({ file }) => file);
+          const files = [...this.records.files];
           if (!files.some((file) => file.name === name)) files.push({ name, sizeBytes: 0 });
           this.records = new Records(files);
           this.#entered = name;
@@ -156,11 +165,6 @@ export class Membership {
   withdraw(joined: Origin, done: Done<undefined>): void {
     if (this.writer !== '')
       this.#put(this.#recordName({ kind: 'withdrawn', parent: joined.id }), done);
-  }
-
-  /** Without this record, the history only counts as a rival sooner, so a failure is ignored. */
-  recordUnchanged(): void {
-    this.#put(this.#recordName({ kind: 'unchanged' }), () => {});
   }
 
   #put(name: string, done: Done<undefined>): void {
@@ -205,7 +209,7 @@ export class Membership {
         return;
       }
       this.#inherited = new Set();
-      this.#survey((tree) => {
+      this.survey((tree) => {
         if (tree instanceof Failure) {
           done(tree);
           return;
@@ -224,14 +228,14 @@ export class Membership {
   }
 
   /** Reads the whole directory, with bounded memory. */
-  #survey(done: Done<HistoryTree>): void {
+  survey(done: Done<HistoryTree>, isWanted = (): boolean => true): void {
     const tree = new HistoryTree(this.records);
     const visit: Scan['visit'] = (files, next) => {
       tree.add(files);
-      next();
+      next(isWanted() ? undefined : failure('ECANCELED'));
     };
     this.#where.store.scan(this.#where.directory, { after: '', visit }, (failed) =>
-      failed === unsorted ? this.#survey(done) : done(failed ?? tree),
+      failed === unsorted ? this.survey(done, isWanted) : done(failed ?? tree),
     );
   }
 

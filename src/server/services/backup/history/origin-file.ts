@@ -1,6 +1,6 @@
 /**
- * The file `.DBFILENAME.history`, which names the history of the data in a server's directory, and
- * the place at which it was written. See docs/formats/backup.md.
+ * The file `.DBFILENAME.history`, which names the history of the data in a server's directory. See
+ * docs/formats/backup.md.
  */
 import type { Disk } from '../../../../common/platform/disk.ts';
 import { Failure } from '../../../../common/platform/failure.ts';
@@ -8,16 +8,13 @@ import { type Origin, originText, parseOrigin } from './records.ts';
 
 export interface OriginFile {
   readonly origin: Origin;
-  /** The host name and the path. It is empty until a server has used a restored directory. */
-  readonly place: string;
-  /** The directory's inode number and creation time. Some systems lack one, or change it. */
-  readonly inode: string;
-  readonly created: string;
-  /** When the file was written: at the start of the server's last run, or at its end. */
+  /** True if no server has used the data yet. The origin is then that of a history to begin. */
+  readonly isPending: boolean;
+  /** The tokens of the server's last signals; undefined if other servers share its history. */
+  readonly tokens: readonly string[] | undefined;
+  /** When the file was written. The data is at least as recent. */
   readonly writtenMs: number;
 }
-
-const pattern = /^origin (\w+)\nplace (.*)\ndirectory (\d*) (\d*)\nwritten (\d+)\n/;
 
 export function originPath(directory: string, rdbName = 'dump.rdb'): string {
   return `${directory}/.${rdbName}.history`;
@@ -25,10 +22,19 @@ export function originPath(directory: string, rdbName = 'dump.rdb'): string {
 
 export function readOriginFile(disk: Disk, path: string): OriginFile | undefined {
   const text = disk.loadTextNow(path);
-  const found = text instanceof Failure ? null : pattern.exec(text);
-  const [, first = '', place, inode, created, writtenMs] = found ?? [];
-  const origin = parseOrigin(first);
-  return origin && { origin, place, inode, created, writtenMs: Number(writtenMs) };
+  if (text instanceof Failure) return undefined;
+  const field = (name: string): string | undefined =>
+    new RegExp(`^${name} (.*)\n`, 'm').exec(text)?.[1];
+  const origin = parseOrigin(field('origin') ?? '');
+  if (origin === undefined) return undefined;
+  // Release 0.9.0 has no signals, and marks a pending history by an empty place.
+  const signals = field('signals') ?? (field('place') === '' ? 'pending' : '');
+  return {
+    origin,
+    isPending: signals === 'pending',
+    tokens: signals === 'shared' ? undefined : (signals.match(/[0-9a-f]{8}/g) ?? []),
+    writtenMs: Number(field('written')) || 0,
+  };
 }
 
 export function writeOriginFile(
@@ -36,10 +42,10 @@ export function writeOriginFile(
   path: string,
   file: Pick<OriginFile, 'origin'> & Partial<OriginFile>,
 ): Failure | undefined {
-  const { created = '', inode = '', origin, place = '', writtenMs = 0 } = file;
+  const { isPending, origin, tokens, writtenMs = 0 } = file;
+  const signals = isPending ? 'pending' : (tokens?.join(' ') ?? 'shared');
   return disk.replaceTextNow(
     path,
-    `origin ${originText(origin)}\nplace ${place}\ndirectory ${inode} ${created}\n` +
-      `written ${Math.floor(writtenMs)}\n`,
+    `origin ${originText(origin)}\nsignals ${signals}\nwritten ${Math.floor(writtenMs)}\n`,
   );
 }

@@ -1,18 +1,22 @@
 /**
  * Tracks which history the server's data belongs to.
  *
- *   an empty start, a restore, a copied or moved directory     a new history
- *   a restart in the same directory, a promotion               the same history
- *   a replica                                                  that which its primary announces
- *   a member of a Raft group                                   the group's
- *   otherwise                                                  see lookup.ts
+ *   an empty start, a restore                 a new history
+ *   a start with data files, a promotion      the same history, unless lease.ts finds a copy
+ *   a replica                                 that which its primary announces
+ *   a member of a Raft group                  the group's
+ *   otherwise                                 see lookup.ts
+ *
+ *   pending ──▶ known ◀──▶ unknown
+ *      └─────────────────────▲
  *
  * (1) A doubt leads to a new history, which can at worst make a restore ask for a choice.
+ * (2) Nothing is inferred from the directory's name, place or times.
  */
+import { assert } from '../../../../common/base/assert.ts';
 import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import { sha256Hex } from '../../../../common/base/sha256.ts';
 import { Failure } from '../../../../common/platform/failure.ts';
-import { loadedFiles } from '../../../../database/persistence/aof/manifest.ts';
 import type { BackupHost } from '../host.ts';
 import type { Question } from './lookup.ts';
 import { type OriginFile, originPath, readOriginFile, writeOriginFile } from './origin-file.ts';
@@ -33,23 +37,40 @@ const announcedWithinUs = 500_000;
 /** The replicas of replicas attach unnoticed, so the announcement is repeated. */
 const announceEveryUs = 60_000_000;
 
+/** The history begins when backups are turned on. */
+interface Pending {
+  readonly is: 'pending';
+  readonly beginning: Beginning;
+}
+
+interface Known {
+  readonly is: 'known';
+  readonly origin: Origin;
+  /**
+   * `begun`: by this run, as a primary. `derived`: from the current replication stream. Both are
+   * false starts if the server then learns of an older history of its data.
+   */
+  readonly source: 'file' | 'begun' | 'derived' | 'told';
+}
+
+/** The data has been replaced, or has no history file. */
+interface Unknown {
+  readonly is: 'unknown';
+  readonly former: Known | undefined;
+  /** When the destination is searched, unless the primary has announced the history by then. */
+  readonly asksAtUs: number;
+  /** See `Question`. */
+  readonly announced?: string;
+  readonly isUnchanged?: boolean;
+}
+
 export class Provenance {
-  /** The history of the data, or that of the former data while `isSettled` is false. */
-  origin: Origin | undefined;
-  isSettled = true;
-  /** True if this run began the history as a primary, or derived it from the current stream. */
-  #began: 'no' | 'primary' | 'derived' = 'no';
+  /** See `OriginFile`. */
+  tokens: readonly string[] | undefined = [];
   readonly #server: BackupHost;
-  /** The origin of the history that begins when backups are turned on. */
-  #beginning: Beginning | undefined;
-  /** The replication ID, or the tag of the Raft group, for which `origin` was settled. */
+  #phase: Pending | Known | Unknown;
+  /** The replication ID, or the tag of the Raft group, for which the history was settled. */
   #settledFor: string | undefined;
-  #asksAtUs = 0;
-  #announcedId: string | undefined;
-  #isUnchanged = false;
-  /** The history that a restore has begun in this run, until its first snapshot. */
-  #restored: Origin | undefined;
-  #filesMs: number | undefined;
   #keys: number | undefined;
   #file: OriginFile | undefined;
   readonly #informed = new WeakSet<object>();
@@ -57,8 +78,26 @@ export class Provenance {
   #announcedUs = 0;
 
   constructor(server: BackupHost) {
+    const seenMs = server.platform.clock.nowMs();
     this.#server = server;
-    this.#beginning = { kind: 'empty', parent: none, seenMs: server.platform.clock.nowMs() };
+    this.#phase = { is: 'pending', beginning: { kind: 'empty', parent: none, seenMs } };
+  }
+
+  /** Undefined unless the history of the data is known. */
+  get origin(): Origin | undefined {
+    return this.#phase.is === 'known' ? this.#phase.origin : undefined;
+  }
+
+  /** The history that was known last. */
+  get #latest(): Known | undefined {
+    const phase = this.#phase;
+    if (phase.is === 'pending') return undefined;
+    return phase.is === 'known' ? phase : phase.former;
+  }
+
+  /** True if the data is that of the server's last run, and may be in the same history. */
+  get mayContinue(): boolean {
+    return this.#phase.is === 'unknown' || this.#latest?.source === 'file';
   }
 
   // Start-up.
@@ -68,66 +107,31 @@ export class Provenance {
     const { config, platform } = this.#server;
     if (!(platform.disk.statNow(this.#path) instanceof Failure))
       platform.disk.unlinkNow(this.#path);
-    if (config.text('restore-from') === '') this.#beginIfOn();
+    if (config.text('restore-from') === '') this.beginIfOn();
   }
 
   /** Called if the server is going to load its data files. */
   loading(): void {
-    const { clock, disk } = this.#server.platform;
-    const file = readOriginFile(disk, this.#path);
-    const here = this.#place();
+    const file = readOriginFile(this.#server.platform.disk, this.#path);
     this.#file = file;
-    this.#beginning = undefined;
-    this.isSettled = file !== undefined;
-    if (file === undefined) {
-      this.#filesMs = this.#lastWriteMs();
-      return;
-    }
-    const isSame =
-      file.inode === here.inode || (here.created !== '' && file.created === here.created);
-    if (file.place === '') this.#beginning = file.origin;
-    else if (isSame && file.place === here.place) this.origin = file.origin;
+    if (file === undefined) this.#phase = { is: 'unknown', former: undefined, asksAtUs: 0 };
+    else if (file.isPending) this.#phase = { is: 'pending', beginning: file.origin };
     else {
-      // The same directory on another host is usually the volume of a replaced container.
-      const seenMs = isSame ? clock.nowMs() : file.writtenMs;
-      this.#beginning = { kind: 'copied', parent: file.origin.id, seenMs };
+      this.#phase = { is: 'known', origin: file.origin, source: 'file' };
+      this.tokens = file.tokens;
     }
-    this.#beginIfOn();
-  }
-
-  #lastWriteMs(): number {
-    const { aof, directory, platform } = this.#server;
-    const manifest = aof.log.directory.read();
-    const files = manifest instanceof Failure ? [] : loadedFiles(manifest);
-    const paths = [directory.rdbPath, ...files.map(({ name }) => aof.log.directory.pathOf(name))];
-    const stats = paths.map((path) => platform.disk.statNow(path));
-    return Math.max(...stats.map((stat) => (stat instanceof Failure ? 0 : stat.modifiedMs)));
+    this.beginIfOn();
   }
 
   restoring(beginning: Beginning): void {
-    this.#beginning = beginning;
-    this.isSettled = true;
-    this.origin = undefined;
+    assert(this.#server.engine.isLoading, 'backup: a restore precedes the first client');
+    this.#phase = { is: 'pending', beginning };
     this.#begin();
-    this.#restored = this.origin;
-  }
-
-  /** Called for each snapshot. Returns true for the first, if it has exactly the restored data. */
-  snapshotStarts(): boolean {
-    const { engine, replication } = this.#server;
-    const isFirst = this.#restored !== undefined && this.#restored === this.origin;
-    this.#restored = undefined;
-    return isFirst && engine.stats.changes === 0 && !replication.isReplica;
   }
 
   /** The history that the directory's record names. */
   get recordedId(): string | undefined {
     return readOriginFile(this.#server.platform.disk, this.#path)?.origin.id;
-  }
-
-  /** True if the data is that of the server's last run, in the same history. */
-  get isContinued(): boolean {
-    return this.origin !== undefined && this.origin === this.#file?.origin;
   }
 
   /** How a Raft group begins that is founded with the loaded data, if that is known. */
@@ -140,55 +144,75 @@ export class Provenance {
       parent: file.origin.id,
       seenMs: engine.keyspace.nowMs,
     } as const;
-    return beginningText(this.#beginning ?? continued);
+    return beginningText(this.#phase.is === 'pending' ? this.#phase.beginning : continued);
   }
 
-  #beginIfOn(): void {
+  beginIfOn(): void {
     if (this.#server.config.text('backup-to') !== '') this.#begin();
   }
 
   #begin(): void {
     const { config, engine, platform } = this.#server;
-    const beginning = this.#beginning;
-    if (engine.mode.isRaft) return;
-    if (beginning !== undefined) {
-      const seed = `${this.#server.randomId()} ${platform.clock.nowMs()} ${beginning.parent}`;
-      this.origin = { ...beginning, id: sha256Hex(latin1Bytes(seed)).slice(0, idDigits) };
-      this.#began = config.replicaOf() === undefined ? 'primary' : 'no';
-      this.#beginning = undefined;
-    }
-    this.save();
+    if (engine.mode.isRaft || this.#phase.is !== 'pending') return;
+    const { beginning } = this.#phase;
+    const seed = `${this.#server.randomId()} ${platform.clock.nowMs()} ${beginning.parent}`;
+    const origin = { ...beginning, id: sha256Hex(latin1Bytes(seed)).slice(0, idDigits) };
+    const source = config.replicaOf() === undefined ? 'begun' : 'told';
+    this.#phase = { is: 'known', origin, source };
+    this.tokens = [];
+    this.#save();
   }
 
   // While the server runs.
+
+  /** Begins a history for data that another server has continued since `seenMs`. */
+  branch(seenMs = this.#file?.writtenMs ?? 0): void {
+    const { origin } = this;
+    assert(origin !== undefined, 'backup: only a known history branches');
+    assert(!this.#server.engine.mode.isRaft, 'backup: a group has one history');
+    this.#phase = { is: 'pending', beginning: { kind: 'copied', parent: origin.id, seenMs } };
+    this.#begin();
+  }
+
+  /** Called before a signal is stored. One of these tokens is then that of the last signal. */
+  signalling(tokens: readonly string[]): void {
+    assert(tokens.length > 0, 'backup: a signal has a token');
+    this.tokens = tokens;
+    this.#save();
+  }
 
   /** Called on each tick while the server has data, also if backups are off. */
   tick(isOn: boolean): void {
     const { engine, replication } = this.#server;
     if (engine.mode.isRaft) {
+      this.tokens = undefined;
       this.#followGroup();
       if (isOn) this.#announce();
       return;
     }
-    const { history, id, link } = replication;
+    const { history, id, link, replicas } = replication;
     if (link?.state === 'connected' && id !== this.#settledFor) {
       if (history.secondId !== this.#settledFor) this.#unsettle(announcedWithinUs);
       this.#settledFor = id;
     } else if (link === undefined) this.#settledFor = id;
     if (!isOn) return;
-    if (this.#beginning !== undefined) this.#begin();
-    if (!this.isSettled) return;
+    this.#begin();
+    if (this.#phase.is !== 'known') return;
+    if (this.tokens !== undefined && (link !== undefined || replicas.count > 0)) {
+      this.tokens = undefined;
+      this.#save();
+    }
     if (link === undefined || link.state === 'connected')
       this.#keys = engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
     this.#announce();
   }
 
-  #unsettle(waitUs: number): void {
-    this.isSettled = false;
-    this.#beginning = undefined;
-    this.#announcedId = undefined;
-    if (this.#began === 'derived') this.#began = 'no';
-    this.#asksAtUs = this.#server.engine.monotonicUs() + waitUs;
+  #unsettle(waitUs: number, more?: Pick<Unknown, 'announced' | 'isUnchanged'>): void {
+    const asksAtUs = this.#server.engine.monotonicUs() + waitUs;
+    const latest = this.#latest;
+    // A history that was derived from an earlier stream was no false start.
+    const former = latest?.source === 'derived' ? { ...latest, source: 'told' as const } : latest;
+    this.#phase = { is: 'unknown', former, asksAtUs, ...more };
   }
 
   #followGroup(): void {
@@ -197,81 +221,77 @@ export class Provenance {
     this.#settledFor = group?.tag;
     this.#unsettle(0);
     const origin = group && parseOrigin(`${group.tag}_${group.source}`);
-    if (origin !== undefined) this.settle(origin);
+    if (origin !== undefined) this.#settle(origin, 'told');
   }
 
   /** What to look up in the destination, or undefined if it is too early for that. */
   get question(): Question | undefined {
     const { engine, replication } = this.#server;
     const { link } = replication;
-    if (this.isSettled || engine.monotonicUs() < this.#asksAtUs) return undefined;
+    const phase = this.#phase;
+    if (phase.is !== 'unknown' || engine.monotonicUs() < phase.asksAtUs) return undefined;
     if (engine.mode.isRaft ? this.#settledFor === undefined : link && link.state !== 'connected')
       return undefined;
-    const former = this.origin && { id: this.origin.id, keys: this.#keys };
-    return {
-      former,
-      announced: this.#announcedId,
-      isUnchanged: this.#isUnchanged,
-      filesMs: this.#filesMs,
-    };
+    const { announced, former, isUnchanged = false } = phase;
+    return { former: former && { id: former.origin.id, keys: this.#keys }, announced, isUnchanged };
   }
 
   /** Changes whenever an answer to an earlier `question` becomes obsolete. */
   get epoch(): string {
-    return `${this.isSettled} ${this.#asksAtUs} ${this.#server.replication.id}`;
+    const phase = this.#phase;
+    return `${phase.is === 'unknown' ? phase.asksAtUs : phase.is} ${this.#server.replication.id}`;
   }
 
-  /** Takes the answer to `question`. */
+  /** Takes the answer to `question`. Returns what `#settle` does. */
   answer(origin: Origin): boolean {
-    const isDerived =
-      this.#server.replication.id.startsWith(origin.id) && origin.id !== this.origin?.id;
-    const isWithdrawn = this.settle(origin);
-    if (isDerived && this.#server.replication.isReplica) this.#began = 'derived';
-    return isWithdrawn;
+    assert(this.#phase.is === 'unknown', 'backup: only an unknown history is looked up');
+    const { id, isReplica } = this.#server.replication;
+    return this.#settle(origin, isReplica && id.startsWith(origin.id) ? 'derived' : 'told');
   }
 
   /**
    * Returns true if the former history was a false start: a replica derived it before its primary's
    * announcement arrived, or the server began it as a primary and has joined an older history.
    */
-  settle(origin: Origin): boolean {
-    const former = this.origin;
-    this.isSettled = true;
-    this.#isUnchanged = false;
-    this.#beginning = undefined;
-    this.#filesMs = undefined;
-    if (former?.id === origin.id) return false;
-    const isFalse =
-      this.#began === 'derived' ||
-      (this.#began === 'primary' && origin.seenMs < (former?.seenMs ?? 0));
-    this.origin = origin;
-    this.#began = 'no';
-    if (this.#server.config.text('backup-to') !== '' || this.#file !== undefined) this.save();
-    return isFalse && origin.parent !== former?.id;
+  #settle(origin: Origin, source: 'derived' | 'told'): boolean {
+    const former = this.#latest;
+    if (former?.origin.id === origin.id) {
+      this.#phase = former;
+      return false;
+    }
+    this.#phase = { is: 'known', origin, source };
+    // Other servers may have signalled for this history.
+    this.tokens = undefined;
+    if (this.#server.config.text('backup-to') !== '' || this.#file !== undefined) this.#save();
+    if (former === undefined || origin.parent === former.origin.id) return false;
+    const isOlder = origin.seenMs < former.origin.seenMs;
+    return former.source === 'derived' || (former.source === 'begun' && isOlder);
   }
 
-  /** Handles the primary's announcement. Returns what `settle` does. */
+  /** Handles the primary's announcement. Returns what `#settle` does. */
   applyMark(text: string): boolean {
     const { engine, replication } = this.#server;
     const { history, id, isReplica } = replication;
     const origin = parseOrigin(text);
     if (origin === undefined || !isReplica || engine.isLoading) return false;
-    const isSameData = this.isSettled && [id, history.secondId].includes(this.#settledFor ?? '');
-    if (!isSameData && this.#began === 'derived') this.#began = 'no';
+    const phase = this.#phase;
+    const isSameData =
+      phase.is !== 'unknown' && [id, history.secondId].includes(this.#settledFor ?? '');
     this.#settledFor = id;
-    if (origin.kind !== 'data' || origin.id === this.origin?.id) return this.settle(origin);
+    if (origin.kind !== 'data' || origin.id === this.#latest?.origin.id) {
+      if (!isSameData) this.#unsettle(0);
+      return this.#settle(origin, 'told');
+    }
     // This replica's directory may know more about the data than the primary's does.
-    if (this.#announcedId === origin.id && !this.isSettled) return false;
-    this.#unsettle(0);
-    this.#announcedId = origin.id;
-    this.#isUnchanged = isSameData;
+    if (phase.is !== 'unknown' || phase.announced !== origin.id)
+      this.#unsettle(0, { announced: origin.id, isUnchanged: isSameData });
     return false;
   }
 
   #announce(): void {
     const { engine, replication } = this.#server;
     const { origin } = this;
-    if (origin === undefined || !this.isSettled) return;
+    if (origin === undefined) return;
     const nowUs = engine.monotonicUs();
     const waiting = [...replication.replicas.all()].filter(
       (one) => one.isLoaded && one.preferences.makesBackups && !this.#informed.has(one),
@@ -288,23 +308,12 @@ export class Provenance {
   // The file.
 
   /** A failure is ignored, because the directory may be read-only; see (1). */
-  save(): void {
+  #save(): void {
     const { engine, platform } = this.#server;
-    const { origin } = this;
+    const { origin, tokens } = this;
     if (origin === undefined || engine.mode.isRaft) return;
-    const file = { origin, ...this.#place(), writtenMs: platform.clock.nowMs() };
+    const file = { origin, tokens, writtenMs: platform.clock.nowMs() };
     writeOriginFile(platform.disk, this.#path, file);
-  }
-
-  #place(): Pick<OriginFile, 'place' | 'inode' | 'created'> {
-    const { directory, platform } = this.#server;
-    const stat = platform.disk.statNow(directory.path);
-    const { createdMs = 0, inode } = stat instanceof Failure ? {} : stat;
-    return {
-      place: JSON.stringify(`${platform.host.hostname} ${directory.path}`),
-      inode: inode === undefined ? '' : String(BigInt(inode)),
-      created: createdMs > 0 ? String(Math.floor(createdMs * 1000)) : '',
-    };
   }
 
   get #path(): string {

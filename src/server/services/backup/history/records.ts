@@ -8,6 +8,7 @@
  *
  * (1) A server stores its record before any other file.
  * (2) A file that no record accounts for belongs to the history `00000000`.
+ * (3) An operator's choice between two histories is a record too. The latest one counts.
  */
 import type { NameRange } from '../../../../common/platform/mount.ts';
 import type { StoredFile } from '../store.ts';
@@ -15,8 +16,8 @@ import type { StoredFile } from '../store.ts';
 /**
  * How a history began. `data`: with data files of unknown origin. `chosen`: with a restore for
  * which the operator named the history or its time. A `withdrawn` record says that the history's
- * server has discarded its data to replicate from the parent. An `unchanged` record says that the
- * first snapshot has exactly the restored data.
+ * server has discarded its data to replicate from the parent. With an `unchanged` record, release
+ * 0.9.0 said that the first snapshot has exactly the restored data.
  */
 const kinds = ['empty', 'data', 'restored', 'chosen', 'copied', 'withdrawn', 'unchanged'] as const;
 
@@ -53,6 +54,7 @@ const originPattern = new RegExp(
   `^([0-9a-f]{8})_(${kinds.join('|')})_([0-9a-f]{8}|none)_(\\d{1,15})$`,
 );
 const recordPattern = /^\.history_((?:[^_]+_){3}\d+)_([0-9a-f]{4})_(\w+?)_(\w+?)_([\w-]*)$/;
+const choicePattern = /^\.history_choice_(\d{1,9})_([0-9a-f]{8})_([0-9a-f]{8})$/;
 const datedPattern = /^\d{4}-.{18}Z-([0-9a-f]{8})-\d+(\.settings|\.slots)?/;
 const hostLengthMax = 63;
 
@@ -82,13 +84,20 @@ export function parseOrigin(text: string): Origin | undefined {
 
 export function recordName(record: HistoryRecord): string {
   const { group, host, replicationId, writer } = record;
-  const safeHost = host.slice(0, hostLengthMax).replace(/[^\w-]/g, '-');
-  return `.history_${originText(record)}_${writer}_${replicationId}_${group}_${safeHost}`;
+  return `.history_${originText(record)}_${writer}_${replicationId}_${group}_${safeHost(host)}`;
+}
+
+export function safeHost(host: string): string {
+  return host.slice(0, hostLengthMax).replace(/[^\w-]/g, '-');
 }
 
 /** The records of one directory. */
 export class Records {
   readonly all: readonly (HistoryRecord & { readonly file: StoredFile })[];
+  /** Those of `all`, and the choices. */
+  readonly files: readonly StoredFile[];
+  readonly #isChosen = new Map<string, boolean>();
+  readonly #lastChoice: number;
   readonly #byId = new Map<string, HistoryRecord[]>();
   readonly #byWriter: ReadonlyMap<string, string>;
   readonly #byGroup: ReadonlyMap<string, string>;
@@ -99,6 +108,15 @@ export class Records {
       const origin = parseOrigin(text);
       return origin === undefined ? [] : { ...origin, writer, replicationId, group, host, file };
     });
+    const choices = stored
+      .flatMap((file) => {
+        const [, number, chosen, other] = choicePattern.exec(file.name) ?? [];
+        return number === undefined ? [] : { number: Number(number), chosen, other, file };
+      })
+      .sort((a, b) => a.number - b.number);
+    for (const { chosen, other } of choices) this.#isChosen.set(chosen, true).set(other, false);
+    this.#lastChoice = choices.at(-1)?.number ?? 0;
+    this.files = [...this.all, ...choices].map(({ file }) => file);
     for (const one of this.all) this.#byId.set(one.id, [...this.ofHistory(one.id), one]);
     this.#byWriter = new Map(this.all.map(({ id, writer }) => [writer, id]));
     this.#byGroup = new Map(this.all.map(({ group, id }) => [group, id]));
@@ -138,7 +156,19 @@ export class Records {
     return this.ofHistory(id).some(({ kind }) => kind === 'unchanged');
   }
 
-  isWithdrawn(id: string): boolean {
+  /** True for a false start, and for a history to which an operator has preferred another. */
+  isSetAside(id: string): boolean {
+    const isChosen = this.#isChosen.get(id);
+    if (isChosen !== undefined) return !isChosen;
     return this.ofHistory(id).some(({ kind }) => kind === 'withdrawn');
+  }
+
+  isRejected(id: string): boolean {
+    return this.#isChosen.get(id) === false;
+  }
+
+  /** Returns the name of a record that prefers one history to another; see (3). */
+  choiceName(chosen: string, other: string): string {
+    return `.history_choice_${this.#lastChoice + 1}_${chosen}_${other}`;
   }
 }

@@ -86,11 +86,10 @@ export class S3Store implements BackupStore {
       return [{ ...file, name }];
     };
     const visit: Scan['visit'] = (files, next) => scan.visit(files.flatMap(shown), next);
-    scanBucket(
-      { client: this.#client, order: this.#order, prefix, nowMs },
-      { ...scan, visit },
-      done,
-    );
+    // Until the store's order is known, a small directory is best read whole.
+    const isOrdered = !scan.isAside || this.#order.is === 'sorted';
+    const order = isOrdered ? this.#order : { is: 'unsorted' as const, names: 0 };
+    scanBucket({ client: this.#client, order, prefix, nowMs }, { ...scan, visit }, done);
   }
 
   /** Collects the elements with this name from all pages of a listing. */
