@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { expectPattern, pattern, send, Witness } from './network.conformance.ts';
+import { expectPattern, overfill, pattern, send, Witness } from './network.conformance.ts';
 import type { Connection, ConnectionHandler, ConnectTo, Listening } from './network.ts';
 import { type MakeTrial, on, success, type Trial } from './trial.conformance.ts';
 
@@ -104,7 +104,7 @@ function stayingOpen(define: Define): void {
     const seen = expectPattern(peerWitness);
     const last = all.length - 100_000;
     peer.pause();
-    assert.equal(connection.write(all, 0, last), false);
+    overfill(trial, connection, all.subarray(0, last));
     await halfClose(ends);
     peer.resume();
     await trial.until(() => witness.drains === 1);
@@ -152,10 +152,10 @@ function closing(define: Define): void {
   });
 
   define('pending output fails if a half-closed peer goes away', HalfOpenWitness, async (ends) => {
-    const { connection, peer } = ends;
+    const { connection, peer, trial } = ends;
     peer.pause();
     await halfClose(ends);
-    assert.equal(connection.write(new Uint8Array(16 << 20), 0, 16 << 20), false);
+    overfill(trial, connection, new Uint8Array(16 << 20));
     peer.destroy();
   });
 }

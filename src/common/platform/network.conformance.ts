@@ -112,6 +112,16 @@ export function send(connection: Pick<Connection, 'write'>, text: string): boole
   return connection.write(bytes, 0, bytes.length);
 }
 
+/**
+ * Writes more than a paused peer can take, so that output is pending. Windows accepts a write of
+ * any size unless an earlier one is unfinished, so it takes two writes there.
+ */
+export function overfill(trial: Trial, connection: Connection, bytes: Uint8Array): void {
+  const start = trial.isWindows === true ? bytes.length >> 1 : 0;
+  if (start > 0) connection.write(bytes, 0, start);
+  assert.equal(connection.write(bytes, start, bytes.length), false);
+}
+
 /** Returns a byte pattern that the receiver can verify without keeping a copy. */
 export function pattern(length: number): Uint8Array {
   const bytes = new Uint8Array(length);
@@ -269,7 +279,7 @@ function writing(name: string, make: MakeTrial): void {
       server.connection.write(all, 0, 10);
       await trial.until(() => seen.count === 10);
       client.connection.pause();
-      assert.equal(server.connection.write(all, 10, half), false);
+      overfill(trial, server.connection, all.subarray(10, half));
       assert.ok(server.connection.pendingBytes > 0);
       assert.equal(server.connection.write(all, half, 2 * half), false);
       assert.ok(server.connection.pendingBytes > half);
@@ -422,7 +432,7 @@ function closing(name: string, make: MakeTrial): void {
       const all = pattern(16 << 20);
       const seen = expectPattern(client.witness);
       client.connection.pause();
-      assert.equal(server.connection.write(all, 0, all.length), false);
+      overfill(trial, server.connection, all);
       server.connection.end();
       assert.equal(server.witness.isClosed, false);
       assert.equal(send(server.connection, 'too late'), true);
@@ -449,6 +459,9 @@ function closing(name: string, make: MakeTrial): void {
   test(
     `${name}: destroy closes both sides, once, and not inside the call (4)`,
     onPair(make, async ({ client, server }, trial) => {
+      // Unread input, such as the session tickets of TLS, would turn the close into a reset.
+      send(server.connection, 'x');
+      await trial.until(() => client.witness.text === 'x');
       client.connection.destroy();
       client.connection.destroy();
       client.connection.end();
