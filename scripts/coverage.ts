@@ -13,12 +13,14 @@ import { root } from './project.ts';
 
 // V8 does not count the blocks of functions that it loads from a cache.
 process.env.NODE_DISABLE_COMPILE_CACHE = '1';
+// The type declarations lack this option of Node.js 26.
+const withUnloadedFiles = { coverageIncludeAll: true };
 const events = run({
   cwd: root,
   files: [join(import.meta.dirname, 'test.ts')],
   argv: ['--src', '--without-sim', ...process.argv.slice(2)],
   coverage: true,
-  coverageIncludeAll: true,
+  ...withUnloadedFiles,
   coverageIncludeGlobs: 'src/**/*.ts',
   coverageExcludeGlobs: ['**/*.{test,conformance,testing,d}.ts', '**/testing.ts'],
 });

@@ -65,7 +65,7 @@ export class Program extends ServerProcess {
   #isKilled = false;
 
   constructor(t: TestContext, args: readonly string[], options: ProgramOptions = {}) {
-    const { directory = scratchDirectory(t), environment, input, peer } = options;
+    const { directory = scratchDirectory(t), environment, input } = options;
     super(commandLineOf(args, options), { directory, environment, input });
     assert(this.pid !== 0, `${this.child.spawnfile} cannot be started`);
     this.#teardown = Teardown.of(t);

@@ -64,7 +64,11 @@ export class RemoteDatabase extends Caller implements Database {
     ]);
     this.#hold = setInterval(() => {}, delayMsMax);
     if (!keepsProcess) this.#hold.unref();
-    this.#offProcessEnd = onProcessEnd({ beforeExit() {}, exit: () => this.connections.flush() });
+    this.#offProcessEnd = onProcessEnd({
+      needsSignals: false,
+      beforeExit() {},
+      exit: () => this.connections.flush(),
+    });
   }
 
   get directory(): never {

@@ -8,6 +8,7 @@
  * (3) The password is in one place if possible. The line of the default user is omitted if
  *     `requirepass` implies it, and `requirepass` is omitted if ACL rules replace its password.
  */
+import { trimEnds } from '../../common/base/ascii.ts';
 import { copyLogin } from '../../database/engine/acl/default-password.ts';
 import { defaultSubject, subjectOf, Users } from '../../database/engine/acl/users.ts';
 import type { Line } from '../../database/engine/config/config-file.ts';
@@ -34,7 +35,7 @@ type PasswordPlan = Pick<RewritePlan, 'savesPassword' | 'dropsDirective' | 'dire
 export function planRewrite(node: Runtime, old: string, others: readonly Line[]): RewritePlan {
   const { config, engine } = node;
   const { users } = engine.acl;
-  const isBlank = old.trim() === '';
+  const isBlank = trimEnds(old) === '';
   const loaded = isBlank ? undefined : nextStart(node, old);
   const stored = typeof loaded === 'string' ? undefined : loaded;
   const all = isBlank ? [] : config.slots().map(({ name }) => name);

@@ -73,7 +73,9 @@ export function startIfNeeded(state: State, primary: Primary): void {
   if (!primary.isObjectivelyDown || primary.isFailingOver) return;
   const { failoverStartMs } = primary;
   const nextMs = failoverStartMs + attemptPeriods * timeoutMsOf(primary);
-  const isDue = hasStaleRole(state, primary) && state.nowMs >= failoverStartMs + attemptPeriods * rollbackTimeoutMs;
+  const isDue =
+    hasStaleRole(state, primary) &&
+    state.nowMs >= failoverStartMs + attemptPeriods * rollbackTimeoutMs;
   if (failoverStartMs === 0 || state.nowMs >= nextMs || isDue || hasReplicaAgain(state, primary)) {
     if (shouldSkipElection(state, primary)) return;
     if (wouldWasteVotes(state, primary)) {

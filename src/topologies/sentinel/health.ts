@@ -115,7 +115,9 @@ function askInfo(state: State, about: Primary | Replica): void {
         about.linkDownMs !== 0 ||
         about.mayTakeOverLate ||
         mayReportRollback(state, about)
-      : (isNew && about.replicas.size === 0) || about.role === 'slave' || losesReplica(state, about);
+      : (isNew && about.replicas.size === 0) ||
+        about.role === 'slave' ||
+        losesReplica(state, about);
   const periodMs = isWatchedClosely ? Math.min(fastInfoPeriodMs, periods.infoMs) : periods.infoMs;
   if (infoMs !== 0 && nowMs - infoMs <= periodMs) return;
   // Do not query an unresponsive server on every tick.

@@ -56,12 +56,14 @@ export function takeInfo(state: State, about: Primary | Replica, text: string): 
 
 /**
  * Returns true if the demotion of `replica` must wait, because it lists the known primary as its
- * own replica or has taken over late; see (2) and (4). In that case, also requests INFO from the known primary.
+ * own replica or has taken over late; see (2) and (4). In that case, also requests INFO from the
+ * known primary.
  */
 function isRival(state: State, replica: Replica, { replicas }: Report): boolean {
   const { primary } = replica;
   const isFollowed = replicas.some(({ host, port }) => state.isAt(primary.address, host, port));
-  replica.isRival = (isFollowed || replica.mayTakeOverLate) && !replica.isPromoted && looksSane(state, primary);
+  replica.isRival =
+    (isFollowed || replica.mayTakeOverLate) && !replica.isPromoted && looksSane(state, primary);
   if (replica.isRival) askInfoNow(state, primary);
   return replica.isRival;
 }

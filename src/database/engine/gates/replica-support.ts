@@ -39,8 +39,8 @@ export function requireOnReplicas({ engine, session }: Context, need: string, wh
   const replica = session.repeats ? undefined : replicaSupport.replicaWithout(need);
   if (replica !== undefined) {
     fail(
-      `ERR Replica ${replica} does not support ${what ?? asciiUpper(need)}, so it would lose this ` +
-        'write. Upgrade or remove that replica',
+      `ERR Replica ${replica} does not support ${what ?? asciiUpper(need)}, so it would lose ` +
+        'this write. Upgrade or remove that replica',
     );
   }
   replicaSupport.use(need);

@@ -75,27 +75,42 @@ const continuesAof = ({ aofUse, setting }: Facts): boolean =>
   (aofUse === 'sole' && setting === 'cache') ||
   ((aofUse === 'on' || aofUse === 'sole') && (setting === 'default' || setting === 'save'));
 
-// biome-ignore format: one row per line
 const verdicts: readonly Row[] = [
   // At most one file has data.
   ['aof', 'there is no data', (it) => it.wantsAof && lacksAof(it) && it.rdb?.isEmpty !== false],
   ['rdb', 'there is no AOF with data', lacksAof],
   ['rdb', 'the AOF has no data', (it) => !it.wantsAof && it.aof?.isUnused === true],
   ['aof', 'appendonly is yes', (it) => isAlone(it) && it.setting === 'yes'],
-  ['rdb', 'the last run did not use the AOF', (it) => isAlone(it) && it.aofUse === 'off' && !it.isAofChosen],
+  [
+    'rdb',
+    'the last run did not use the AOF',
+    (it) => isAlone(it) && it.aofUse === 'off' && !it.isAofChosen,
+  ],
   ['aof', 'there is no RDB file', (it) => isAlone(it) && continuesAof(it)],
-  ['aof', 'there is no RDB file', (it) => isAlone(it) && it.setting !== 'cache' && it.setting !== 'off'],
+  [
+    'aof',
+    'there is no RDB file',
+    (it) => isAlone(it) && it.setting !== 'cache' && it.setting !== 'off',
+  ],
   ['rdb', 'the configuration turns persistence off', isAlone],
 
   // One file has all the writes of the other.
   ['aof', 'it has been restored', (it) => it.wantsAof && it.isAofChosen],
-  ['aof', 'both files have the same data', (it) => it.wantsAof && rdbHasAll(it) && it.newer === 'same'],
+  [
+    'aof',
+    'both files have the same data',
+    (it) => it.wantsAof && rdbHasAll(it) && it.newer === 'same',
+  ],
   ['rdb', 'it was saved after the AOF had stopped', rdbHasAll],
 
   // The operator has chosen.
   ['aof', 'appendonly is yes', (it) => it.setting === 'yes'],
   ['rdb', 'it has been restored', isRdbPutBack],
-  ['neither', 'the RDB file is not the one that the last run left', (it) => isDefault(it) && it.knowsAof && it.isRdbReplaced],
+  [
+    'neither',
+    'the RDB file is not the one that the last run left',
+    (it) => isDefault(it) && it.knowsAof && it.isRdbReplaced,
+  ],
   ['rdb', 'it has been replaced', (it) => it.isRdbReplaced],
 
   // The last run decides.

@@ -8,6 +8,7 @@ import { ListingSchedule } from './listing-schedule.ts';
 import { changesName, handoverName } from './names.ts';
 import type { BackupStore } from './store.ts';
 import { Target } from './target.ts';
+import type { Uploader } from './writer/lease.ts';
 
 const year = Array.from({ length: 365 * 24 }, (_, hour) => ({
   atMs: hour * 3_600_000,
@@ -23,7 +24,7 @@ function siteOf(store: Partial<BackupStore>, role = 'primary') {
     platform: { host: { hostname: 'one' } },
     replication: { role: { is: role } },
   } as unknown as BackupHost;
-  return { keyspace, server, target: new Target(server, store as BackupStore, 'one') };
+  return { keyspace, server, target: new Target(server, store as BackupStore, {} as Uploader) };
 }
 
 test('a listing holds only the first and the last change files', () => {

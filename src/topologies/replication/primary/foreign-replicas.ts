@@ -176,9 +176,9 @@ export class ForeignReplicas implements ReplicaSupport {
       const cause =
         outcome === 'silent' ? 'it does not answer HELLO' : 'another server has that address';
       this.#warn(
-        `Cannot query which commands replica ${name} has: ${cause}. Check its replica-announce-ip ` +
-          "and replica-announce-port, and that this server's masteruser and masterauth are the " +
-          "replica's.",
+        `Cannot query which commands replica ${name} has: ${cause}. Check its ` +
+          "replica-announce-ip and replica-announce-port, and that this server's masteruser and " +
+          "masterauth are the replica's.",
       );
     }
     for (const replica of this.#connected) if (replica.name === name) this.#review(replica, known);

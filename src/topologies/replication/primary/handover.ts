@@ -117,7 +117,10 @@ export class Handover {
       engine.beginPause('failover', 'write', Number.MAX_SAFE_INTEGER);
       this.#replication.askForAcks();
     } else if (step?.do === 'follow') {
-      assert(engine.pause.isActiveFor('failover', nowMs), 'failover: the pause lasts until its end');
+      assert(
+        engine.pause.isActiveFor('failover', nowMs),
+        'failover: the pause lasts until its end',
+      );
       this.#log(step.log);
       this.#replication.replicateFrom(step.target.host, step.target.port, 'failover');
     }

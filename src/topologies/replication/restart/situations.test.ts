@@ -53,41 +53,96 @@ const settings: readonly Setting[] = ['default', 'yes', 'no', 'save', 'cache', '
  * The file that each of `settings` loads. `+` means that the other one is kept, because it may have
  * data of its own.
  */
-// biome-ignore format: one situation per line
 const choices: readonly (readonly [name: string, Survey, loads: string])[] = [
   ['an empty directory', { ...noRdb, ...noAof, ...noRecord }, 'aof aof rdb rdb rdb rdb'],
   ['an RDB file from Redis', { rdb, ...noAof, ...noRecord }, 'rdb rdb rdb rdb rdb rdb'],
   ['an AOF that was moved away', { ...crashed, ...noAof }, 'rdb rdb rdb rdb rdb rdb'],
-  ['another RDB file beside an unused AOF', { ...crashed, ...otherRdb, ...unusedAof }, 'rdb rdb rdb rdb rdb rdb'],
+  [
+    'another RDB file beside an unused AOF',
+    { ...crashed, ...otherRdb, ...unusedAof },
+    'rdb rdb rdb rdb rdb rdb',
+  ],
 
   ['an AOF from Redis', { ...crashed, ...noRdb, ...noRecord }, 'aof aof aof aof rdb+ rdb+'],
   ['only the AOF of the last run', { ...crashed, ...noRdb }, 'aof aof aof aof rdb+ rdb+'],
   ['only an AOF that CONFIG SET enabled', { ...switchedOn, ...noRdb }, 'aof aof aof aof aof aof'],
   ['only an AOF that was abandoned', { ...stopped, ...noRdb }, 'rdb+ aof rdb+ rdb+ rdb+ rdb+'],
-  ['a directory of open() or of a restore', { ...after('sole', 'aof', 0), ...noRdb }, 'aof aof aof aof aof rdb+'],
-  ['a directory of open() in 0.9.0', { ...crashed, ...noRdb, ...old('', true) }, 'aof aof aof aof aof rdb+'],
+  [
+    'a directory of open() or of a restore',
+    { ...after('sole', 'aof', 0), ...noRdb },
+    'aof aof aof aof aof rdb+',
+  ],
+  [
+    'a directory of open() in 0.9.0',
+    { ...crashed, ...noRdb, ...old('', true) },
+    'aof aof aof aof aof rdb+',
+  ],
 
   ['a shutdown', shutDown, 'aof aof rdb rdb rdb rdb'],
   ['a crash', crashed, 'aof aof rdb+ aof rdb+ rdb+'],
   ['an AOF that CONFIG SET enabled', switchedOn, 'aof aof aof+ aof+ aof+ aof+'],
   ['a save after the AOF stopped', stopped, 'rdb+ rdb+ rdb rdb rdb rdb'],
-  ['a stopped AOF that another server has continued', after('off', 'rdb', 400), 'aof+ aof+ rdb+ rdb+ rdb+ rdb+'],
+  [
+    'a stopped AOF that another server has continued',
+    after('off', 'rdb', 400),
+    'aof+ aof+ rdb+ rdb+ rdb+ rdb+',
+  ],
   ['a run that ignored a newer AOF', after('off', 'neither', 500), 'rdb+ aof+ rdb+ rdb+ rdb+ rdb+'],
   ['a run that ignored the RDB file', after('on', 'neither', 400), 'aof+ aof+ rdb+ aof+ rdb+ rdb+'],
   ['an AOF that lacks recorded bytes', after('on', 'same', 600), 'rdb+ aof+ rdb+ rdb+ rdb+ rdb+'],
 
-  ['an AOF that was cut and touched', { ...after('on', 'same', 600), ...touchedAof }, 'aof+ aof+ rdb+ aof+ rdb+ rdb+'],
+  [
+    'an AOF that was cut and touched',
+    { ...after('on', 'same', 600), ...touchedAof },
+    'aof+ aof+ rdb+ aof+ rdb+ rdb+',
+  ],
   ['a stopped AOF that was touched', { ...stopped, ...touchedAof }, 'aof+ aof+ rdb rdb rdb rdb'],
   ['a touched RDB file', { ...crashed, ...touchedRdb }, 'rdb+ aof rdb+ rdb+ rdb+ rdb+'],
-  ['a touched RDB file after CONFIG SET', { ...switchedOn, ...touchedRdb }, 'rdb+ aof rdb+ rdb+ rdb+ rdb+'],
-  ['both files touched', { ...crashed, ...touchedRdb, ...touchedAof }, 'aof aof rdb+ aof rdb+ rdb+'],
-  ['another RDB file after a shutdown', { ...shutDown, ...otherRdb }, 'rdb+ aof+ rdb+ rdb+ rdb+ rdb+'],
-  ['another RDB file after a crash', { ...crashed, ...otherRdb }, 'neither aof+ rdb+ rdb+ rdb+ rdb+'],
+  [
+    'a touched RDB file after CONFIG SET',
+    { ...switchedOn, ...touchedRdb },
+    'rdb+ aof rdb+ rdb+ rdb+ rdb+',
+  ],
+  [
+    'both files touched',
+    { ...crashed, ...touchedRdb, ...touchedAof },
+    'aof aof rdb+ aof rdb+ rdb+',
+  ],
+  [
+    'another RDB file after a shutdown',
+    { ...shutDown, ...otherRdb },
+    'rdb+ aof+ rdb+ rdb+ rdb+ rdb+',
+  ],
+  [
+    'another RDB file after a crash',
+    { ...crashed, ...otherRdb },
+    'neither aof+ rdb+ rdb+ rdb+ rdb+',
+  ],
   ['both files without a record', { ...crashed, ...noRecord }, 'neither aof+ rdb+ rdb+ rdb+ rdb+'],
 
-  ['a crash of 0.9.0', { ...crashed, ...old('rdb 9 saved\naof 2 2 400\nnewer same\nswitched-on 0\nrdb-changed 100\n') }, 'aof aof rdb+ aof rdb+ rdb+'],
-  ['a stopped AOF of 0.9.0', { ...crashed, ...old('rdb 9 saved\naof 2 2 500\nnewer rdb\nswitched-on 0\nrdb-changed 100\nbackdated 1100\n') }, 'rdb+ rdb+ rdb rdb rdb rdb'],
-  ['unrelated files of 0.9.0', { ...crashed, ...old('rdb 9 saved\naof 0 0 0\nnewer rdb\nswitched-on 0\nrdb-changed 100\n') }, 'aof+ aof+ rdb+ aof+ rdb+ rdb+'],
+  [
+    'a crash of 0.9.0',
+    {
+      ...crashed,
+      ...old('rdb 9 saved\naof 2 2 400\nnewer same\nswitched-on 0\nrdb-changed 100\n'),
+    },
+    'aof aof rdb+ aof rdb+ rdb+',
+  ],
+  [
+    'a stopped AOF of 0.9.0',
+    {
+      ...crashed,
+      ...old(
+        'rdb 9 saved\naof 2 2 500\nnewer rdb\nswitched-on 0\nrdb-changed 100\nbackdated 1100\n',
+      ),
+    },
+    'rdb+ rdb+ rdb rdb rdb rdb',
+  ],
+  [
+    'unrelated files of 0.9.0',
+    { ...crashed, ...old('rdb 9 saved\naof 0 0 0\nnewer rdb\nswitched-on 0\nrdb-changed 100\n') },
+    'aof+ aof+ rdb+ aof+ rdb+ rdb+',
+  ],
 ];
 
 for (const [name, survey, expected] of choices) {
@@ -117,8 +172,13 @@ const unrecorded = 'other: this server has no record of writing them';
 const noSave = 'other: this server was stopped with SHUTDOWN NOSAVE';
 
 /** What the replicas are told about the file that was loaded. They never overrule `other`. */
-// biome-ignore format: one situation per line
-const sources: readonly (readonly [name: string, file: 'rdb' | 'aof' | 'none', PeerRecord | undefined, Partial<LoadFacts>, source: string])[] = [
+const sources: readonly (readonly [
+  name: string,
+  file: 'rdb' | 'aof' | 'none',
+  PeerRecord | undefined,
+  Partial<LoadFacts>,
+  source: string,
+])[] = [
   ['an empty directory', 'none', undefined, nothing, 'none'],
   ['deleted files', 'none', ours, nothing, 'none'],
   ['a crash', 'rdb', ours, {}, 'own'],
@@ -134,11 +194,23 @@ const sources: readonly (readonly [name: string, file: 'rdb' | 'aof' | 'none', P
   ['a crash with an AOF', 'aof', ours, {}, 'own'],
   ['a shutdown with an AOF', 'aof', { ...ours, end: 'unsaved' }, {}, 'own'],
   ['SHUTDOWN NOSAVE with an AOF', 'aof', { ...ours, end: 'nosave' }, {}, noSave],
-  ['another AOF', 'aof', { ...ours, isAofOwn: false }, {}, 'other: the AOF is not the one that this server left'],
+  [
+    'another AOF',
+    'aof',
+    { ...ours, isAofOwn: false },
+    {},
+    'other: the AOF is not the one that this server left',
+  ],
   ['an AOF without a position', 'aof', ours, { hasPosition: false }, 'other'],
   ['an unused AOF', 'aof', ours, { ...nothing, isAofUsed: false }, 'none'],
   ['an AOF that deletes all keys', 'aof', ours, nothing, 'other'],
-  ['restore-from', 'none', ours, { hasRestoreFrom: true }, 'other: restore-from has taken them from a backup'],
+  [
+    'restore-from',
+    'none',
+    ours,
+    { hasRestoreFrom: true },
+    'other: restore-from has taken them from a backup',
+  ],
   ['restore-if-empty', 'none', ours, { hasRestoreFrom: true, restoresAutomatically: true }, 'own'],
 ];
 
