@@ -19,12 +19,16 @@ const year = Array.from({ length: 365 * 24 }, (_, hour) => ({
 function siteOf(store: Partial<BackupStore>, role = 'primary') {
   const keyspace = { nowMs: 0 };
   const server = {
-    config: { integer: () => 1, text: () => '' },
-    engine: { keyspace, monotonicUs: () => 1000 * keyspace.nowMs },
+    config: { integer: () => 1, text: (name: string) => (name === 'backup-name' ? 'one' : '') },
+    engine: { keyspace, mode: {}, monotonicUs: () => 1000 * keyspace.nowMs },
     platform: { host: { hostname: 'one' } },
     replication: { role: { is: role } },
   } as unknown as BackupHost;
-  return { keyspace, server, target: new Target(server, store as BackupStore, {} as Uploader) };
+  return {
+    keyspace,
+    server,
+    target: new Target(server, store as BackupStore, { provenance: {} } as Uploader),
+  };
 }
 
 test('a listing holds only the first and the last change files', () => {
