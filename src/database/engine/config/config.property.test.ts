@@ -70,6 +70,7 @@ const ownTexts: Readonly<Partial<Record<DirectiveName, fc.Arbitrary<string>>>> =
   'raft-group-name': fc.constantFrom('mymaster', 'orders'),
   'cluster-join': fc.constantFrom('', 'a:6379 [::1]:7000'),
   'raft-members': fc.constantFrom('', 'a:6379 10.0.0.2:6379 [::1]:7000'),
+  'io-threads-client-types': fc.constantFrom('all', 'normal pubsub'),
   'preload-file': fc.constant(''),
   'repl-compression': fc.constantFrom('no', 'lz4'),
   'reported-redis-version': fc.constantFrom('7.2.6', '8.8.0'),

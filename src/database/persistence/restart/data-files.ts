@@ -350,7 +350,7 @@ export class DataFiles {
 
   /** Records what concerns replication. */
   note(peers: PeerRecord | undefined): void {
-    this.#write({ peers });
+    if (this.#survey !== undefined) this.#write({ peers });
   }
 
   ended(end: RunEnd, peers: PeerRecord | undefined): void {

@@ -41,7 +41,7 @@ export const backupDirectives = {
   'backup-keep-monthly': { kind: 'integer', default: 12 },
   'backup-changes-every': { kind: 'integer', default: 5, max: 3600 },
   'backup-changes-keep-days': { kind: 'integer', default: 7, max: 36_500 },
-  'backup-take-over': { kind: 'bool', default: false, flags: ['immutable'] },
+  'backup-take-over': { kind: 'bool', default: false },
   /** Space-separated public keys in the format of the `age` encryption tool. */
   'backup-recipients': unset,
   /** If unset, the S3 client uses the environment and then the standard credentials file. */
