@@ -20,6 +20,7 @@ const script = (name: string, ...args: string[]) => ['npm', 'run', '-s', name, '
 /** The command of each step. */
 const steps: Readonly<Record<string, readonly string[]>> = {
   occasional: [join(options.cwd, '.ci/run'), '--occasional'],
+  'stored-data': ['env', 'STARLING_THOROUGH=1', ...script('test', 'stored-data')],
   frameworks: script('test', '--frameworks'),
   operations: script('operations', '--seeds', '40'),
   'generated-tests': script('generated-tests'),

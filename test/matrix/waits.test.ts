@@ -362,7 +362,7 @@ for (const [name, reason] of Object.entries(reasons)) {
     const problems: string[] = [];
     for (const [i, sequence] of sequences.entries()) {
       for (const [k, request] of requests.entries()) {
-        if (extent(i > 2 && (i + k) % 3 !== 0, false)) continue;
+        if (extent(i > 2 && (i + k) % 7 !== 0, false)) continue;
         const problem = problemOf({ reason, request, sequence });
         if (problem !== undefined) problems.push(`${sequence.join(', ')}: ${problem}`);
       }

@@ -10,5 +10,8 @@ const omit = async (): Promise<void> => {};
  */
 export const slowTest = (isQuick ? omit : test) as typeof test;
 
-/** For further seeds of a scenario that another test plays. Only thorough runs have it. */
+/**
+ * For a scenario that another test plays with other seeds, or in the simulator. Only thorough runs
+ * have it.
+ */
 export const longTest = extent(omit, test) as typeof test;

@@ -3,10 +3,12 @@
  * history goes through the simulator's linearizability checker. A fault lasts until the group has
  * shown that it copes: a majority serves, or a minority refuses.
  *
- * A round injects each fault once, in random order. STARLING_RAFT_ROUNDS sets the number of rounds,
- * and STARLING_RAFT_SEED the order and the workload.
+ * A round injects a few faults, or in a thorough run each one, in random order.
+ * STARLING_RAFT_ROUNDS sets the number of rounds, and STARLING_RAFT_SEED the order and the
+ * workload.
  */
 import assert from 'node:assert/strict';
+import { extent } from '../../../src/common/base/extent.conformance.ts';
 import { Prng } from '../../../src/common/base/prng.ts';
 import { answerOf } from '../../../src/platforms/sim/answer.ts';
 import { until } from '../../until.ts';
@@ -24,6 +26,7 @@ import { HistoryClients } from './history-clients.ts';
 
 const rounds = Number(process.env.STARLING_RAFT_ROUNDS ?? 1);
 const seed = Number(process.env.STARLING_RAFT_SEED ?? 1);
+const faultsPerCommit = 4;
 const port = 6379;
 /** The log is small, so that members take snapshots and catch up from them. */
 const args = [
@@ -189,7 +192,8 @@ testApart(name, { limitMs: 240_000 + 240_000 * rounds }, async (site) => {
   await trial.grow(3);
   let leader = await settled(trial.members);
   for (let round = 0; round < rounds; round++) {
-    for (const left = Object.keys(faults); left.length > 0;) {
+    const left = Object.keys(faults);
+    for (let count = extent(faultsPerCommit, left.length); count > 0; count--) {
       const [fault] = left.splice(random.below(left.length), 1);
       const others = trial.members.filter((member) => member !== leader);
       console.log(fault);

@@ -1,7 +1,11 @@
-/** Copied, emptied, moved and lost directories, with real processes. */
+/**
+ * Copied, emptied, moved and lost directories, with real processes. The simulator plays the same
+ * scenarios in every run.
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
+import { longTest } from '../../../src/common/base/slow-test.conformance.ts';
 import { defaultTlsOptions } from '../../../src/tools/client/tls-options.ts';
 import { until } from '../../until.ts';
 import { freePort } from '../ports.ts';
@@ -76,24 +80,27 @@ describe('the identity of a directory', { concurrency: 3 }, () => {
     assert.equal(await route(shards, `INCR ${high}`), '3');
   });
 
-  test('a new password and RAFT REKEY lock out an earlier copy whose original is down', async (t) => {
-    const shards = await startCluster(t, 2);
-    const [a, b] = shards;
-    const [stale] = copy([b], await installShards(t, 1));
-    assert.equal(await a.run('CONFIG SET requirepass rotated'), 'OK');
-    for (const shard of shards) shard.password = 'rotated';
-    for (const shard of shards) await shard.replies('RAFT REKEY', /^OK/);
-    await b.stop();
-    await a.replies('SHARD STATUS', /unreachable/);
-    stale.password = stale.config.requirepass = 'staging';
-    await stale.start();
-    await stale.replies('SHARD RECOVER FORCE', /^OK/);
-    await logs(stale, /# .*the password or the \w+ key is different/);
-    assert.equal(await a.run('CONFIG GET requirepass'), 'requirepass,rotated');
-    assert.equal(await a.run(`GET ${high}`), `-MOVED 15495 ${b.address}`);
-  });
+  longTest(
+    'a new password and RAFT REKEY lock out an earlier copy whose original is down',
+    async (t) => {
+      const shards = await startCluster(t, 2);
+      const [a, b] = shards;
+      const [stale] = copy([b], await installShards(t, 1));
+      assert.equal(await a.run('CONFIG SET requirepass rotated'), 'OK');
+      for (const shard of shards) shard.password = 'rotated';
+      for (const shard of shards) await shard.replies('RAFT REKEY', /^OK/);
+      await b.stop();
+      await a.replies('SHARD STATUS', /unreachable/);
+      stale.password = stale.config.requirepass = 'staging';
+      await stale.start();
+      await stale.replies('SHARD RECOVER FORCE', /^OK/);
+      await logs(stale, /# .*the password or the \w+ key is different/);
+      assert.equal(await a.run('CONFIG GET requirepass'), 'requirepass,rotated');
+      assert.equal(await a.run(`GET ${high}`), `-MOVED 15495 ${b.address}`);
+    },
+  );
 
-  test('a first shard that restarts empty serves nothing, and is replaced', async (t) => {
+  longTest('a first shard that restarts empty serves nothing, and is replaced', async (t) => {
     const [a, b] = await startCluster(t, 2);
     const id = await a.shardId();
     await a.stop();
@@ -110,7 +117,7 @@ describe('the identity of a directory', { concurrency: 3 }, () => {
     assert.equal(await route([a, b], `INCR ${high}`), '2');
   });
 
-  test('shards meet at new addresses, and a former machine takes no write', async (t) => {
+  longTest('shards meet at new addresses, and a former machine takes no write', async (t) => {
     const former = await startCluster(t, 2);
     await stopAll(former);
     const moved = copy(former, await installShards(t, 2));
@@ -127,7 +134,7 @@ describe('the identity of a directory', { concurrency: 3 }, () => {
     assert.equal(await route(moved, `INCR ${high}`), '3');
   });
 
-  test('a shard at a new address takes over only once it is confirmed', async (t) => {
+  longTest('a shard at a new address takes over only once it is confirmed', async (t) => {
     const [a, b] = await startCluster(t, 2);
     await b.stop();
     const [moved] = copy([b], await installShards(t, 1));
@@ -139,7 +146,7 @@ describe('the identity of a directory', { concurrency: 3 }, () => {
     assert.equal(await route([a, moved], `INCR ${high}`), '2');
   });
 
-  test('lost shards and one that was never admitted are removed together', async (t) => {
+  longTest('lost shards and one that was never admitted are removed together', async (t) => {
     const [a, b, c] = await startCluster(t, 3);
     const [late] = await installShards(t, 1);
     await stopAll([a, b]);
@@ -154,7 +161,7 @@ describe('the identity of a directory', { concurrency: 3 }, () => {
     assert.equal(reply, `-MOVED 3300 ${c.address}`);
   });
 
-  test('TLS is turned on in a cluster whose shards have different ports', async (t) => {
+  longTest('TLS is turned on in a cluster whose shards have different ports', async (t) => {
     const shards = await startCluster(t, 2);
     const [caFile, certificate, key] = ['authority.crt', 'server.crt', 'server.key'].map((name) =>
       join(import.meta.dirname, `../../certificates/${name}`),
@@ -183,7 +190,7 @@ describe('the identity of a directory', { concurrency: 3 }, () => {
     for (const one of [low, high]) assert.equal(await route(shards, `INCR ${one}`), '2');
   });
 
-  test('a slot that does not fit evicts nothing, and moves once there is room', async (t) => {
+  longTest('a slot that does not fit evicts nothing, and moves once there is room', async (t) => {
     const [a, b] = await startCluster(t, 2);
     const lines = (line: (i: number) => string): string[] =>
       Array.from({ length: 100 }, (_, i) => line(i));

@@ -1,5 +1,6 @@
 /**
  * Opens the files of each release in `test/golden/releases`, and expects that release's replies.
+ * Every commit opens the first and the latest recording of each kind, and the release check all.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -8,6 +9,7 @@ import { basename, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../../scripts/bundle.ts';
+import { longTest } from '../../../src/common/base/slow-test.conformance.ts';
 import { starlingVersion } from '../../../src/database/engine/version.ts';
 import { until } from '../../until.ts';
 import { Application } from '../embedded/application.ts';
@@ -112,10 +114,9 @@ const checks: Readonly<Record<string, (deployment: Deployment) => Promise<void>>
   },
 };
 
+const releases = readdirSync(releasesPath).sort(new Intl.Collator('en', { numeric: true }).compare);
+
 test('each minor version is recorded, and the latest with every kind of deployment', () => {
-  const releases = readdirSync(releasesPath).sort(
-    new Intl.Collator('en', { numeric: true }).compare,
-  );
   const minors = new Set(releases.map((name) => Number(name.split('.')[1])));
   const previous = Number(starlingVersion.split('.')[1]) - 1;
   for (let minor = 1; minor <= previous; minor++) assert.ok(minors.has(minor), `0.${minor}`);
@@ -123,11 +124,15 @@ test('each minor version is recorded, and the latest with every kind of deployme
   assert.deepEqual(kinds.sort(), [...Object.keys(checks), 'recording.json'].sort());
 });
 
-for (const release of readdirSync(releasesPath)) {
+const kindsSeen = new Set<string>();
+for (const release of releases) {
   const path = join(releasesPath, release);
   const recording: Recording = JSON.parse(readFileSync(join(path, 'recording.json'), 'utf8'));
   for (const name of Object.keys(recording.deployments)) {
-    test(`the files of ${release} open: ${name}`, (t) => {
+    const isFirstOrLatest = !kindsSeen.has(name) || release === releases.at(-1);
+    kindsSeen.add(name);
+    const declare = isFirstOrLatest ? test : longTest;
+    declare(`the files of ${release} open: ${name}`, (t) => {
       const directory = scratchDirectory(t);
       cpSync(join(path, name), directory, { recursive: true });
       return checks[name]({ t, name, directory, recording });

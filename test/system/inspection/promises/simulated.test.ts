@@ -14,7 +14,7 @@ const fullDiskSeeds = [6048, 6053];
 const refusingLeaderSeeds = [384_574_214];
 const knownSeeds = [...brokenLinkSeeds, ...fullDiskSeeds, ...refusingLeaderSeeds];
 
-for (const seed of new Set([...seeds(extent(30, 200)), ...knownSeeds])) {
+for (const seed of new Set([...seeds(extent(10, 200)), ...knownSeeds])) {
   test(`the doctor makes no false promise with seed ${seed}`, async (t) => {
     t.diagnostic(await runTrial(simulatedHosts(), seed));
   });
