@@ -63,6 +63,9 @@ const isDefault = ({ setting }: Facts): boolean => setting === 'default';
 const isAlone = ({ rdb }: Facts): boolean => rdb === undefined;
 const lacksAof = ({ aof, isRdbReplaced, knowsAof, newer }: Facts): boolean =>
   aof === undefined || (aof.isUnused && (!knowsAof || isRdbReplaced || newer === 'rdb'));
+/** A file of 0 bytes counts as empty but may have lost its data, so a plain server must read it. */
+const mayIgnoreRdb = (it: Facts): boolean =>
+  isAlone(it) || (it.setting === 'yes' && it.rdb?.isEmpty === true);
 /** True if the RDB file has every write of the AOF, and perhaps more. */
 const rdbHasAll = ({ isRdbReplaced, newer }: Facts): boolean =>
   !isRdbReplaced && (newer === 'same' || newer === 'rdb');
@@ -77,7 +80,7 @@ const continuesAof = ({ aofUse, setting }: Facts): boolean =>
 
 const verdicts: readonly Row[] = [
   // At most one file has data.
-  ['aof', 'there is no data', (it) => it.wantsAof && lacksAof(it) && it.rdb?.isEmpty !== false],
+  ['aof', 'there is no data', (it) => it.wantsAof && lacksAof(it) && mayIgnoreRdb(it)],
   ['rdb', 'there is no AOF with data', lacksAof],
   ['rdb', 'the AOF has no data', (it) => !it.wantsAof && it.aof?.isUnused === true],
   ['aof', 'appendonly is yes', (it) => isAlone(it) && it.setting === 'yes'],
