@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { Queue, Worker } from 'bullmq';
-import { startServer } from 'starling';
+import { startServer } from '../shipped.ts';
 
 const dayMs = 86_400_000;
 

@@ -7,8 +7,8 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createSentinel } from 'redis';
 import type { RunningSentinelGroup } from 'starling';
-import { type Lab, lab } from 'starling/lab';
 import { extent } from '../../src/common/base/extent.conformance.ts';
+import { type Lab, lab } from '../shipped.ts';
 
 /** The client operations that a worker needs. */
 interface Locks {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Cluster, Redis } from 'ioredis';
 import { createClient, createCluster, createSentinel } from 'redis';
-import { startCluster, startReplicas, startSentinel, startServer } from 'starling';
+import { startCluster, startReplicas, startSentinel, startServer } from '../shipped.ts';
 import { limit } from './server.ts';
 
 /** The operations common to all the clients. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createClient, createCluster } from 'redis';
-import { startCluster } from 'starling';
+import { startCluster } from '../shipped.ts';
 import { limit } from './server.ts';
 
 test('node-redis creates an index in a cluster and queries all shards', limit, async (t) => {

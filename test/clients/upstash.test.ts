@@ -5,8 +5,8 @@ import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { Ratelimit } from '@upstash/ratelimit';
 import { Redis } from '@upstash/redis';
-import { startServer } from 'starling';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { startServer } from '../shipped.ts';
 import { limit } from './server.ts';
 
 async function start(t: TestContext) {

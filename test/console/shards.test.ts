@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Redis } from 'ioredis';
-import { startRaft } from 'starling';
+import { startRaft } from '../shipped.ts';
 import { freePort } from '../system/ports.ts';
 import { until } from '../until.ts';
 import { openConsole, skip, startConsole } from './browser.ts';

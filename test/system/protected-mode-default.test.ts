@@ -8,7 +8,7 @@ import { Client, Program, scratchDirectory } from './program.ts';
 
 async function start(t: TestContext, directory: string, value: string): Promise<Client> {
   const port = await freePort();
-  const args = ['redis.conf', '--port', String(port), '--bind', '127.0.0.1'];
+  const args = ['redis.conf', '--port', String(port), '--bind', '127.0.0.1', '--save', ''];
   const environment = { STARLING_PROTECTED_MODE_DEFAULT: value };
   await new Program(t, args, { directory, environment }).line('Ready to accept connections');
   return Client.connect(t, port);

@@ -240,8 +240,9 @@ test('each server keeps its files in its own directory', async (t) => {
   await new Plain(t, two).expect('EXISTS k', ':0\r\n');
   await new Plain(t, two).expect('SET k 2', '+OK\r\n');
   for (const [i, directory] of directories.entries()) {
-    const names = ['.appendonlydir-appendonly.aof.lock', 'appendonlydir', 'log', 'pid', 'socket'];
-    assert.deepEqual(readdirSync(directory).sort(), names);
+    const names = ['appendonlydir', 'log', 'pid', 'socket'];
+    const hidden = ['.appendonlydir-appendonly.aof.lock', '.dump.rdb.state'];
+    assert.deepEqual(readdirSync(directory).sort(), [...hidden, ...names]);
     const log = readFileSync(join(directory, 'appendonlydir/appendonly.aof.1.incr.aof'), 'latin1');
     assert.ok(log.endsWith(`$1\r\nk\r\n$1\r\n${i + 1}\r\n`), log);
     const path = connect(join(directory, 'socket'));

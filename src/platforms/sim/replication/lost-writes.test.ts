@@ -293,7 +293,7 @@ function withLedgerInMemory() {
 
 test('a shutdown saves a ledger that is in memory, or reports its loss', () => {
   for (const [moreBytes, outcome] of [
-    [31_000, /has been saved/],
+    [32_000, /has been saved/],
     [0, /is discarded/],
   ] as const) {
     const { former, shard } = withLedgerInMemory();
