@@ -76,5 +76,7 @@ test("Vitest's vmForks pool does the same", () => {
     import Redis from 'ioredis';
     import { expect, test } from 'vitest';`;
   const vitest = [join(libraries, 'vitest', 'vitest.mjs'), 'run', '--pool=vmForks'];
-  assert.equal(compilations('vitest', head, ...vitest, '--maxWorkers=1'), 'cached\n');
+  // Its workers have V8 flags of their own, so the first run may have to make another cache.
+  assert.match(compilations('first', head, ...vitest, '--maxWorkers=1'), /^\w+\n$/);
+  assert.equal(compilations('second', head, ...vitest, '--maxWorkers=1'), 'cached\n');
 });

@@ -31,6 +31,8 @@ const small = payloadOf(100_000);
 const large = payloadOf(8_500_000);
 /** The transfer pauses this far from its end, in the middle of the set. */
 const tailBytes = 100;
+/** The record of the run identifies a file by its head and its trailer. */
+const fingerprintReads = 2;
 
 class Scene {
   readonly replica = new SimServer(1);
@@ -119,7 +121,7 @@ test('clients see nothing until the payload is complete, and the file is not rea
   scene.assertEmpty();
   scene.finish();
   scene.assertLoaded();
-  assert.equal(scene.reads, 0);
+  assert.equal(scene.reads, fingerprintReads);
 });
 
 for (const command of [
@@ -140,7 +142,7 @@ for (const command of [
     scene.reads = 0;
     scene.finish();
     scene.assertLoaded();
-    assert.equal(scene.reads, 0);
+    assert.equal(scene.reads, fingerprintReads);
   });
 }
 
@@ -164,7 +166,7 @@ test('a replica with data does not hold two data sets', () => {
   assert.equal(scene.addedBytes, 0);
   scene.finish();
   scene.assertLoaded();
-  assert.ok(scene.reads > 0);
+  assert.ok(scene.reads > fingerprintReads);
 });
 
 test('a cancelled transfer leaves nothing in memory', () => {

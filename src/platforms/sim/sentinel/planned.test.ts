@@ -208,7 +208,8 @@ test('a promotion that arrives after the pause has ended loses no write', () => 
   group.advance(100);
   successor.machine.resume();
   group.until(() => successor.isPrimary);
-  group.until(() => !successor.isPrimary && successor.hasKeys, 9_000_000);
+  // As in Redis, it is demoted 8 s after the next INFO, whose period is 10 s.
+  group.until(() => !successor.isPrimary && successor.hasKeys, 20_000_000);
   assert.ok(old.isPrimary && old.hasKeys);
 });
 
