@@ -48,7 +48,9 @@ test("every mode survives the system call filter of Debian's unit", { skip }, as
   assert.equal(spawnSync(options.launcher[0], ['nice', 'true'], { cwd }).signal, 'SIGSYS');
   const start = (line: string) => startServer(t, line.split(' '), options);
 
-  const { port, program } = await start('--io-threads 2 --repl-diskless-sync-delay 0');
+  const { port, program } = await start(
+    '--appendonly no --io-threads 2 --repl-diskless-sync-delay 0',
+  );
   const client = await Client.connect(t, port);
   await save(client, program);
   assert.equal(await client.run('CONFIG', 'SET', 'appendonly', 'yes'), 'OK');
