@@ -55,6 +55,8 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     ],
     except: [
       'scripts/reference',
+      // These have only slow tests, and a file that runs no test fails.
+      ...below('src/apps/playground', 'deployment/guide worker/player'),
       ...below('src', 'platforms/sim api/testkit/lab tools/cli/cli'),
       ...below('src/platforms/node', 'network/network snapshot thread-reuse'),
       ...below('src/platforms/node/io-threads', 'io-threads roaming-connection'),
