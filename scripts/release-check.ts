@@ -2,9 +2,10 @@
  * `npm run release-check [STEP...]` runs the checks that a release needs in addition to CI; see
  * docs/internals/making-a-release.md. A failed step does not stop the others.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -25,9 +26,12 @@ const steps: Readonly<Record<string, readonly string[]>> = {
   operations: script('operations', '--seeds', '40'),
   'generated-tests': script('generated-tests'),
   sizing: script('sizing', `${firstSeed}-${firstSeed + 9}`),
-  plant: script('plant'),
+  plant: ['nice', '-n', '19', ...script('plant')],
   guest: script('guest'),
 };
+
+/** These only compute and have no deadlines, so they run while the others wait. */
+const beside = ['plant'];
 
 /** Builds and downloads the servers to compare with, unless the environment names them. */
 function provideServers(directory: string): void {
@@ -45,11 +49,11 @@ function provideServers(directory: string): void {
 }
 
 /** Returns the step's line of the summary. */
-function run(name: string): string {
+async function run(name: string): Promise<string> {
   console.log(`== ${name}`);
   const startMs = performance.now();
   const [command, ...args] = steps[name];
-  const { status } = spawnSync(command, args, options);
+  const [status] = await once(spawn(command, args, options), 'close');
   if (status !== 0) process.exitCode = 1;
   const seconds = Math.round((performance.now() - startMs) / 1000);
   return `${name} ${status === 0 ? 'passed' : 'FAILED'} in ${seconds} s`;
@@ -60,10 +64,10 @@ if (!names.every((name) => Object.hasOwn(steps, name))) {
   console.error(`usage: npm run release-check [STEP]...    Steps: ${Object.keys(steps).join(' ')}`);
   process.exit(2);
 }
-const scratch = mkdtempSync(join(tmpdir(), 'release-check-'));
-try {
-  if (names.some((name) => /tests$|operations/.test(name))) provideServers(scratch);
-  console.log(['== summary', ...names.map(run)].join('\n'));
-} finally {
-  rmSync(scratch, { recursive: true, force: true });
-}
+using scratch = mkdtempDisposableSync(join(tmpdir(), 'release-check-'));
+if (names.some((name) => /tests$|operations/.test(name))) provideServers(scratch.path);
+const others = names.filter((name) => beside.includes(name)).map(run);
+const lines: string[] = [];
+for (const name of names) if (!beside.includes(name)) lines.push(await run(name));
+lines.push(...(await Promise.all(others)));
+console.log(['== summary', ...lines, `${Math.round(process.uptime())} s in all`].join('\n'));
