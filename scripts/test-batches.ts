@@ -13,8 +13,11 @@ import type { Job } from './test-process.ts';
 
 /** Larger batches would leave a core idle at the end of a run. */
 const filesMax = 24;
-/** The quick tests are so short that loading and compiling the modules again would dominate. */
-const quickFilesMax = 64;
+/**
+ * Each process compiles the server's code again. That would dominate the quick tests, and the tests
+ * of `computing` leave no core idle, because they run beside others.
+ */
+const largeBatches = { groups: ['quick', 'computing'], filesMax: 64 };
 
 /** The job that runs only this source file. */
 export function alone(file: string): Job {
@@ -25,10 +28,11 @@ export function alone(file: string): Job {
 export function batched(group: string, files: readonly string[]): Job[] {
   const others = new Set(files);
   const batches: Job[] = [];
+  const size = largeBatches.groups.includes(group) ? largeBatches.filesMax : filesMax;
   for (const directory of pureDirectories()) {
     const members = files.filter((file) => layerOf(file)?.directory === directory);
     for (const file of members) others.delete(file);
-    const count = Math.ceil(members.length / (group === 'quick' ? quickFilesMax : filesMax));
+    const count = Math.ceil(members.length / size);
     for (let index = 0; index < count; index++) {
       const part = members.filter((_, i) => i % count === index);
       const name = `src/${directory}${count > 1 ? ` (${index + 1} of ${count})` : ''}`;

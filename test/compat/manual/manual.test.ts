@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { directives } from '../../../src/database/engine/config/directives/table.ts';
 import { type Command, docs, outputPattern, type Step, sessionsOf, stepsOf } from './blocks.ts';
 import { Terminal } from './terminal.ts';
@@ -34,11 +35,15 @@ function pagesIn(root: URL): Map<string, string> {
   return new Map(pages.map((page) => [page, readFileSync(new URL(page, root), 'utf8')]));
 }
 
+function stepsIn(page: string, text: string): readonly Step[] {
+  return page.startsWith('testing/') ? sessionsOf(text) : stepsOf(text);
+}
+
 async function runPages(t: TestContext, pages: Map<string, string>, root: URL): Promise<void> {
   const runs = [...pages].flatMap(([page, text]) => {
     if (page.startsWith('testing/') && sessionsOf(text).length === 0) return [];
     return t.test(page, async (t) => {
-      const steps = page.startsWith('testing/') ? sessionsOf(text) : stepsOf(text);
+      const steps = stepsIn(page, text);
       for (const step of steps) {
         if (step.kind === 'not run') t.diagnostic(`not run: ${step.reason}`);
         if (step.kind !== 'tested in') continue;
@@ -70,6 +75,12 @@ test("the samples of the previous release's manual run after the upgrade steps",
     const text = pages.get(page) ?? '';
     assert.ok(text.includes(before), `${page} does not contain ${before}`);
     pages.set(page, text.split(before).join(after));
+  }
+  // The test above has run the pages whose samples have not changed.
+  for (const [page, text] of pagesIn(docs)) {
+    const earlier = pages.get(page);
+    if (earlier !== undefined && isDeepStrictEqual(stepsIn(page, earlier), stepsIn(page, text)))
+      pages.delete(page);
   }
   return runPages(t, pages, root);
 });
