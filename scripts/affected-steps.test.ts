@@ -32,7 +32,7 @@ test('an occasional step runs only for known changes to its own files', { skip }
   assert.equal(run(script), '', 'no base');
   git('update-ref', 'refs/remotes/origin/main', 'HEAD');
   assert.equal(run(script), '', 'the base itself');
-  commit('docs/Dockerfile', 'a');
+  commit('bench/Dockerfile', 'a');
   assert.equal(run(script), '');
   for (const [path, steps] of [
     ['examples/helm/a.yaml', 'helm\ninstallers'],

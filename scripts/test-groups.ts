@@ -171,9 +171,10 @@ export const groups: Readonly<Record<string, TestGroup>> = {
   // CI leaves the next six groups out of the other steps; see `.ci/occasional-steps.tsv`.
   helm: { about: 'The Helm chart, in a real control plane', paths: ['test/helm'], repeats: true },
   installers: {
-    about: 'The package from Git, and the examples in real test runners',
-    paths: below('test/package', 'install runners'),
+    about: 'The package from Git, its types, the README, and real test runners',
+    paths: [...below('test/package', 'install modules readme runners'), 'test/drop-in/runners'],
     repeats: true,
+    libraries: 'test/drop-in',
   },
   'cluster-upgrade': {
     about: 'The rolling upgrade of a cluster that loses a zone',
@@ -186,8 +187,8 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     repeats: true,
   },
   runbooks: {
-    about: 'The deployment guides and runbooks, in network namespaces',
-    paths: ['test/compat/manual/procedures'],
+    about: 'The deployment guides and runbooks, in network namespaces, and the alerts',
+    paths: below('test/compat', 'alerts manual/procedures'),
     repeats: true,
   },
   tools: {

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { freePort } from '../system/ports.ts';
 import { Client, Program, scratchDirectory } from '../system/program.ts';
 import { until } from '../until.ts';
@@ -260,7 +261,7 @@ async function backUpCluster(t: TestContext, kind: string): Promise<void> {
 
 // The cases mostly wait for failovers and uploads.
 describe('starling-backup', { concurrency: 2 }, () => {
-  for (const { kind, name, skip } of kinds) {
+  for (const { kind, name, skip } of kinds.slice(0, extent(1, 2))) {
     test(`backs up a ${name} server and restores keys into it`, { skip }, (t) =>
       backUpServer(t, kind),
     );

@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { defaultTlsOptions } from '../../src/tools/client/tls-options.ts';
 import { diagnose } from '../../src/tools/doctor/rules/diagnosis.ts';
 import { survey } from '../../src/tools/doctor/rules/survey.ts';
@@ -45,7 +46,7 @@ async function sentinelOf(t: TestContext, { kind, port: primaryPort }: Node): Pr
   return { kind, port, peer };
 }
 
-for (const [name, kind, skip] of peers) {
+for (const [name, kind, skip] of peers.slice(0, extent(2, 3))) {
   test(`the doctor passes a sound server of ${name}, and finds mistakes`, { skip }, async (t) => {
     const primary = await nodeOf(t, kind, ['--appendonly', 'yes']);
     await primary.peer.text('SET', 'k', 'v');

@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { Prng } from '../../src/common/base/prng.ts';
+import { longTest } from '../../src/common/base/slow-test.conformance.ts';
 import { freePort } from '../system/ports.ts';
 import { Program, scratchDirectory } from '../system/program.ts';
 import { until } from '../until.ts';
@@ -178,7 +179,7 @@ test('a group takes over from a live Redis 8.8', { skip: skipWithoutLatest }, (t
   takeOver(t, redisLatest),
 );
 
-test('a group takes over from a live Valkey', { skip: skipWithoutValkey }, (t) =>
+longTest('a group takes over from a live Valkey', { skip: skipWithoutValkey }, (t) =>
   takeOver(t, valkey),
 );
 
@@ -304,7 +305,7 @@ test('starling-backup continues across a failover, and its backup restores a gro
   await restoreAfterFailover(t, group, destination);
 });
 
-test('backup-to continues across a failover, and its backup restores a group', async (t) => {
+longTest('backup-to continues across a failover, and its backup restores a group', async (t) => {
   const destination = scratchDirectory(t);
   const group = await Group.start(t, ['--backup-to', destination, '--backup-changes-every', '1']);
   await restoreAfterFailover(t, group, destination);

@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Prng } from '../../src/common/base/prng.ts';
+import { longTest } from '../../src/common/base/slow-test.conformance.ts';
 import { until } from '../until.ts';
 import { info, linked, load, type Node, nodeOf, replicateFrom, settled } from './nodes.ts';
 import { starling } from './peer.ts';
@@ -32,6 +33,9 @@ async function struggle(nodes: readonly Node[], random: Prng): Promise<void> {
   await settled(nodes);
 }
 
+/** The simulator has the same scenarios without Redis. */
+const testOf = (kinds: readonly string[]) => (kinds.includes(redis) ? test : longTest);
+
 for (const [seed, kinds] of [
   [1, [starling, starling]],
   [2, [starling, redis]],
@@ -40,18 +44,21 @@ for (const [seed, kinds] of [
   [5, [starling, redis, starling]],
   [6, [starling, starling, starling]],
 ] as const) {
-  test(`${kinds.join(' ← ')}: data and offsets match, whichever links are closed`, async (t) => {
-    const random = new Prng(seed);
-    const nodes: Node[] = [];
-    for (const kind of kinds) nodes.push(await nodeOf(t, kind));
-    await nodes[0].peer.run(...dataSet(seed));
-    for (let i = 1; i < nodes.length; i++) await replicateFrom(nodes[i], nodes[i - 1]);
-    await settled(nodes);
-    await struggle(nodes, random);
-    for (const node of nodes.slice(0, -1)) {
-      assert.equal(await info(node, 'sync_full'), '1', 'cuts cost no full copy');
-    }
-  });
+  testOf(kinds)(
+    `${kinds.join(' ← ')}: data and offsets match, whichever links are closed`,
+    async (t) => {
+      const random = new Prng(seed);
+      const nodes: Node[] = [];
+      for (const kind of kinds) nodes.push(await nodeOf(t, kind));
+      await nodes[0].peer.run(...dataSet(seed));
+      for (let i = 1; i < nodes.length; i++) await replicateFrom(nodes[i], nodes[i - 1]);
+      await settled(nodes);
+      await struggle(nodes, random);
+      for (const node of nodes.slice(0, -1)) {
+        assert.equal(await info(node, 'sync_full'), '1', 'cuts cost no full copy');
+      }
+    },
+  );
 }
 
 for (const [primary, promoted, third] of [
@@ -60,28 +67,31 @@ for (const [primary, promoted, third] of [
   [redis, starling, redis],
   [starling, starling, redis],
 ]) {
-  test(`${promoted} is promoted: ${third} and ${primary} resync partially`, async (t) => {
-    const random = new Prng(9);
-    // Avoid replication PINGs. If the old primary sends a PING or expires a key while another node
-    // is promoted, their replication streams diverge.
-    const quiet = ['--repl-ping-replica-period', '3600'];
-    const [first, second, sibling] = [
-      await nodeOf(t, primary, quiet),
-      await nodeOf(t, promoted, quiet),
-      await nodeOf(t, third, quiet),
-    ];
-    await first.peer.run(...dataSet(3));
-    await replicateFrom(second, first);
-    await replicateFrom(sibling, first);
-    await first.peer.run(...load(random, commandsPerRound));
-    await first.peer.text('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
-    await settled([first, second, sibling]);
-    await second.peer.text('REPLICAOF', 'NO', 'ONE');
-    await replicateFrom(sibling, second);
-    await replicateFrom(first, second);
-    await struggle([second, first, sibling], random);
-    assert.equal(await info(second, 'sync_full'), '0');
-  });
+  testOf([primary, promoted, third])(
+    `${promoted} is promoted: ${third} and ${primary} resync partially`,
+    async (t) => {
+      const random = new Prng(9);
+      // Avoid replication PINGs. If the old primary sends a PING or expires a key while another
+      // node is promoted, their replication streams diverge.
+      const quiet = ['--repl-ping-replica-period', '3600'];
+      const [first, second, sibling] = [
+        await nodeOf(t, primary, quiet),
+        await nodeOf(t, promoted, quiet),
+        await nodeOf(t, third, quiet),
+      ];
+      await first.peer.run(...dataSet(3));
+      await replicateFrom(second, first);
+      await replicateFrom(sibling, first);
+      await first.peer.run(...load(random, commandsPerRound));
+      await first.peer.text('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
+      await settled([first, second, sibling]);
+      await second.peer.text('REPLICAOF', 'NO', 'ONE');
+      await replicateFrom(sibling, second);
+      await replicateFrom(first, second);
+      await struggle([second, first, sibling], random);
+      assert.equal(await info(second, 'sync_full'), '0');
+    },
+  );
 }
 
 for (const kind of [starling, redis]) {
@@ -96,7 +106,7 @@ for (const kind of [starling, redis]) {
 
 for (const mode of ['on-empty-db', 'swapdb']) {
   for (const kind of [starling, redis]) {
-    test(`repeated diskless loads from ${kind} (${mode})`, async (t) => {
+    testOf([kind])(`repeated diskless loads from ${kind} (${mode})`, async (t) => {
       const primary = await nodeOf(t, kind);
       await primary.peer.run(...dataSet(8));
       const replica = await nodeOf(t, starling, ['--repl-diskless-load', mode]);
@@ -119,25 +129,35 @@ for (const kinds of [
   [starling, redis],
   [redis, starling],
 ]) {
-  test(`FAILOVER from ${kinds[0]} to ${kinds[1]} and back, without a full sync`, async (t) => {
-    const nodes = [await nodeOf(t, kinds[0]), await nodeOf(t, kinds[1])];
-    await nodes[0].peer.run(...dataSet(4));
-    await replicateFrom(nodes[1], nodes[0]);
-    const random = new Prng(4);
-    for (let round = 0; round < 4; round++) {
-      const [primary, replica] = round % 2 === 0 ? nodes : [...nodes].reverse();
-      await primary.peer.run(...load(random, commandsPerRound));
-      await primary.peer.text('FAILOVER', 'TO', '127.0.0.1', `${replica.port}`, 'TIMEOUT', '10000');
-      await until('the failover ends', async () => {
-        return (await info(primary, 'master_failover_state')) === 'no-failover';
-      });
-      assert.equal(await info(replica, 'role'), 'master');
-      await linked(primary);
-      await settled([replica, primary]);
-    }
-    const full = await Promise.all(nodes.map((node) => info(node, 'sync_full')));
-    assert.deepEqual(full, ['1', '0']);
-  });
+  testOf(kinds)(
+    `FAILOVER from ${kinds[0]} to ${kinds[1]} and back, without a full sync`,
+    async (t) => {
+      const nodes = [await nodeOf(t, kinds[0]), await nodeOf(t, kinds[1])];
+      await nodes[0].peer.run(...dataSet(4));
+      await replicateFrom(nodes[1], nodes[0]);
+      const random = new Prng(4);
+      for (let round = 0; round < 4; round++) {
+        const [primary, replica] = round % 2 === 0 ? nodes : [...nodes].reverse();
+        await primary.peer.run(...load(random, commandsPerRound));
+        await primary.peer.text(
+          'FAILOVER',
+          'TO',
+          '127.0.0.1',
+          `${replica.port}`,
+          'TIMEOUT',
+          '10000',
+        );
+        await until('the failover ends', async () => {
+          return (await info(primary, 'master_failover_state')) === 'no-failover';
+        });
+        assert.equal(await info(replica, 'role'), 'master');
+        await linked(primary);
+        await settled([replica, primary]);
+      }
+      const full = await Promise.all(nodes.map((node) => info(node, 'sync_full')));
+      assert.deepEqual(full, ['1', '0']);
+    },
+  );
 }
 
 test('the RDB files of full syncs are deleted if so configured', async (t) => {

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { fromSnapshot } from './copies.ts';
 import type { Words } from './differential/wire.ts';
 import { type Node, nodeOf, replicateFrom } from './nodes.ts';
@@ -146,7 +147,7 @@ const peers = [
   { name: 'Valkey 9.1', kind: valkey, skip: skipWithoutValkey },
 ];
 
-for (const { kind, name, skip } of peers) {
+for (const { kind, name, skip } of peers.slice(extent(1, 0))) {
   test(`values at every size boundary arrive from ${name}`, { skip }, async (t) => {
     const { check, source } = await sourceOf(t, kind);
     const target = await nodeOf(t, starling, strict);

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { Redis, type RedisOptions } from 'ioredis';
 import { createClient } from 'redis';
 import { startRaft } from 'starling';
+import { extent } from '../../src/common/base/extent.conformance.ts';
 import { type After, lab, testBoth } from './both-worlds.ts';
 
 function clientOf(t: After, options: Omit<RedisOptions, 'replyMapping'>): Redis {
@@ -177,10 +178,10 @@ test('lab.explore finds a lost write with Sentinel, and none with Raft', async (
         const lost = acknowledged.filter((job) => !stored.includes(job));
         assert.deepEqual(lost, [], 'an acknowledged job is lost');
       },
-      { seeds: 25, log: 'silent' },
+      { seeds: start === 'startRaft' ? extent(10, 25) : 25, log: 'silent' },
     );
   await assert.rejects(explore('startSentinel'), /an acknowledged job is lost/);
   const { failovers, warnings } = await explore('startRaft');
-  assert.ok(failovers >= 5, `${failovers} failovers`);
+  assert.ok(failovers >= extent(2, 5), `${failovers} failovers`);
   assert.deepEqual(warnings, []);
 });

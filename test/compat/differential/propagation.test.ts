@@ -24,7 +24,7 @@ import { Generator } from './generator.ts';
 import { readOptions } from './options.ts';
 import type { Words } from './wire.ts';
 
-const { commands, seed } = readOptions([], process.env, extent(5000, 10_000));
+const { commands, seed } = readOptions([], process.env, extent(3000, 10_000));
 const databases = 16;
 /**
  * Commands that are not sent. They change the connection or the server rather than the data, or

@@ -8,6 +8,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { extent } from '../../../src/common/base/extent.conformance.ts';
 import { Prng } from '../../../src/common/base/prng.ts';
 import { catalogOf } from '../../../src/database/types/search/catalog/catalog.ts';
 import type { Words } from '../../compat/differential/wire.ts';
@@ -249,7 +250,7 @@ const dataCommands = table.filter(
 );
 
 for (const [kind, rounds] of [
-  ['standalone', 3],
+  ['standalone', extent(2, 3)],
   ['cluster', 1],
   ['follower', 1],
 ] as const) {

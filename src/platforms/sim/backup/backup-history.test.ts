@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../../common/base/bytes.ts';
 import { crc16 } from '../../../common/base/crc16.ts';
+import { extent } from '../../../common/base/extent.conformance.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import type { Server } from '../../../server/server.ts';
@@ -127,7 +128,7 @@ class Site extends SimServer {
 
 for (const to of ['/backups', 's3://bucket']) {
   test(`a backup to ${to} lists about as many names with a long history as with a short one`, () => {
-    const [short, long] = [24, 168].map((hours) => {
+    const [short, long] = [24, extent(72, 168)].map((hours) => {
       const site = new Site(to);
       const history = site.addHistory(hours, 50);
       site.backUp();

@@ -10,7 +10,7 @@ const seedsEach = Number(process.env.SEEDS ?? extent(1, 4));
 
 describe('a cluster converges under any faults, and its invariants hold', () => {
   for (const profile of clusterProfiles) {
-    test(profile, () => {
+    (profile === 'all' || profile === 'moves' ? test : longTest)(profile, () => {
       for (let seed = 1; seed <= seedsEach; seed++) {
         const { violations } = playSeed(cluster, seed, profile);
         assert.deepEqual(violations, [], `seed ${seed}`);

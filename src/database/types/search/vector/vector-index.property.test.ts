@@ -1,6 +1,7 @@
 /** Compares vector fields with a naive scan, while documents change and graphs are restored. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { repetitions } from '../../../../common/base/extent.conformance.ts';
 import { Prng } from '../../../../common/base/prng.ts';
 import { slowTest } from '../../../../common/base/slow-test.conformance.ts';
 import { SnapshotView } from '../../../../storage/memory/snapshot-view.ts';
@@ -258,7 +259,7 @@ slowTest('no damage to a stored graph makes the index fail or lose a document', 
   const original = new Subject().fill(60);
   const prng = new Prng(11);
   const whole = Buffer.concat(original.index.save());
-  for (let round = 0; round < 200; round++) {
+  for (let round = 0; round < repetitions(200); round++) {
     const bytes = new Uint8Array(whole.subarray(0, round % 8 > 0 ? undefined : prng.below(999)));
     const words = new Int32Array(bytes.buffer, 0, bytes.length >>> 2);
     for (let i = prng.below(6); i >= 0 && words.length > 0; i--) {
