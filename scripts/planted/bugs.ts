@@ -349,9 +349,9 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a Sentinel makes a promoted replica replicate from itself',
     about: 'redis b9a153034',
-    file: 'topologies/sentinel/failover.ts',
+    file: 'topologies/sentinel/reconfiguration.ts',
     text: 'let inProgress = replicas.filter(isInProgress).length;',
-    by: "let inProgress = replicas.filter(isInProgress).length; if (inProgress === 0) sendTransaction(state, promoted, [promoted.address.ip, promoted.address.port], 'none');",
+    by: "let inProgress = replicas.filter(isInProgress).length; if (inProgress === 0) state.ask(promoted, 'none', 'SLAVEOF', promoted.address.ip, promoted.address.port);",
     world: '--sentinels',
   },
   {

@@ -8,10 +8,7 @@
  *
  * (1) The promotion takes effect when the replica itself reports that it is a primary. From then on
  *     the failover is not aborted, and the new address is announced.
- * (2) No server is made a replica of itself. The other replicas are reconfigured only once. They
- *     are not reconfigured while the promoted replica is down, because another leader may be
- *     replacing that replica and we would undo that leader's work.
- * (3) A primary can be marked as down because it reports the replica role. We query such a primary
+ * (2) A primary can be marked as down because it reports the replica role. We query such a primary
  *     again before we replace it, because another leader may have promoted it since that report.
  *     Without the query we would not notice the promotion, because the primary's address would stay
  *     the same.
@@ -45,10 +42,11 @@ import { sendHellosSoon } from './hello.ts';
 import { closeChannel, movePrimary } from './members.ts';
 import { dropClients, sendReplicaOf, sendTransaction } from './orders.ts';
 import { runReconfigScript } from './reconfig-script.ts';
+import { reconfigure } from './reconfiguration.ts';
 import type { State } from './state.ts';
 import { hasStaleRole, reportedPrimary, swappedPrimary } from './successor.ts';
 import type { FailoverState, Primary, Replica } from './watched.ts';
-import { belongsToRaftGroup, isDisconnected } from './watched.ts';
+import { isDisconnected } from './watched.ts';
 import { demoteIfPaused, endPause, keepPaused } from './write-pause.ts';
 
 const crashCode = 99;
@@ -199,7 +197,9 @@ export function advanceFailover(state: State, primary: Primary): void {
   if (primary.failover === 'select_slave') selectReplica(state, primary);
   if (primary.failover === 'send_slaveof_noone') promote(state, primary);
   if (primary.failover === 'wait_promotion') waitForPromotion(state, primary);
-  if (primary.failover === 'reconf_slaves') reconfigure(state, primary);
+  if (primary.failover === 'reconf_slaves' && reconfigure(state, primary)) {
+    enter(state, primary, 'update_config');
+  }
   if (primary.failover === 'update_config') switchPrimary(state, primary);
 }
 
@@ -219,7 +219,7 @@ function abortIfSuperseded(state: State, primary: Primary): boolean {
 }
 
 /**
- * Returns true if the primary has returned to the primary role since this attempt began. See (3).
+ * Returns true if the primary has returned to the primary role since this attempt began. See (2).
  */
 function isPrimaryAgain({
   attemptSinceMs,
@@ -499,67 +499,6 @@ export function promotionSeen(state: State, primary: Primary, replica: Replica):
   }
   endPause(state, primary);
   sendHellosSoon(state, primary);
-}
-
-/** Points the other replicas at the new primary, `parallel-syncs` at a time. */
-function reconfigure(state: State, primary: Primary): void {
-  const { promoted } = primary;
-  if (promoted === undefined) return;
-  // With semi-synchronous writes, reconfigure all replicas at once. A replica that stayed with the
-  // old primary would acknowledge that primary's writes.
-  const parallelSyncs = isSemiSync(primary) ? primary.replicas.size : primary.parallelSyncs;
-  const replicas = [...primary.replicas.values()].filter(
-    (replica) => replica !== promoted && !belongsToRaftGroup(replica),
-  );
-  const isInProgress = ({ reconfiguration }: Replica): boolean =>
-    reconfiguration === 'sent' || reconfiguration === 'inprog';
-  for (const replica of replicas) skipIfUnresponsive(state, replica);
-  let inProgress = replicas.filter(isInProgress).length;
-  for (const replica of replicas) {
-    if (inProgress >= parallelSyncs || promoted.isDown) break;
-    if (replica.reconfiguration !== 'none' || isDisconnected(replica)) continue;
-    if (!sendReplicaOf(state, replica, promoted.address)) continue;
-    replica.reconfiguration = 'sent';
-    replica.reconfiguredMs = state.nowMs;
-    state.event('notice', '+slave-reconf-sent', replica);
-    inProgress++;
-  }
-  endIfDone(state, primary, promoted, replicas);
-}
-
-/** Stops waiting for an unresponsive replica. Its configuration is corrected later. */
-function skipIfUnresponsive(state: State, replica: Replica): void {
-  const waitedMs = state.nowMs - replica.reconfiguredMs;
-  if (replica.reconfiguration !== 'sent') return;
-  if (waitedMs <= state.periods.reconfigurationTimeoutMs) return;
-  state.event('notice', '-slave-reconf-sent-timeout', replica);
-  replica.reconfiguration = 'done';
-}
-
-function endIfDone(
-  state: State,
-  primary: Primary,
-  promoted: Replica,
-  replicas: readonly Replica[],
-): void {
-  // If the promoted replica is down, finish the failover immediately. That replica then counts as
-  // the primary, so another failover can replace it.
-  const isLate =
-    promoted.isDown || state.nowMs - primary.failoverStateMs > primary.failoverTimeoutMs;
-  const isDone = replicas.every(({ isDown, reconfiguration }) => {
-    return isDown || reconfiguration === 'done';
-  });
-  if (!isLate && !isDone) return;
-  if (isLate) state.event('warning', '+failover-end-for-timeout', primary);
-  state.event('warning', '+failover-end', primary);
-  enter(state, primary, 'update_config');
-  if (!isLate || promoted.isDown) return;
-  for (const replica of replicas) {
-    if (replica.reconfiguration !== 'none' || isDisconnected(replica)) continue;
-    if (!sendReplicaOf(state, replica, promoted.address)) continue;
-    replica.reconfiguration = 'sent';
-    state.event('notice', '+slave-reconf-sent-be', replica);
-  }
 }
 
 function switchPrimary(state: State, primary: Primary): void {
