@@ -47,7 +47,7 @@ import type { State } from './state.ts';
 import { hasStaleRole, reportedPrimary, swappedPrimary } from './successor.ts';
 import type { FailoverState, Primary, Replica } from './watched.ts';
 import { isDisconnected } from './watched.ts';
-import { demoteIfPaused, endPause, keepPaused } from './write-pause.ts';
+import { demoteIfPaused, endPause, hasCaughtUp, keepPaused } from './write-pause.ts';
 
 const crashCode = 99;
 /** Minimum time between the starts of two attempts, in multiples of `failover-timeout`. */
@@ -363,6 +363,8 @@ function promote(state: State, primary: Primary): void {
 }
 
 function sendPromotion(state: State, primary: Primary, promoted: Replica): void {
+  const hasAllWrites = primary.handover !== 'paused' || hasCaughtUp(promoted);
+  assert(hasAllWrites, 'sentinel: the successor of a paused primary has all its writes');
   if (isDisconnected(promoted)) {
     abortIfTimedOut(state, primary, timeoutMsOf(primary));
     return;

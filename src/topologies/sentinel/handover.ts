@@ -24,6 +24,9 @@
  * (5) FAILOVER ABORT can arrive after the handover has completed. The handover is therefore
  *     `cancelled` until the primary has reported which role it has, or is marked as down.
  * (6) A handover ends within `failover-timeout`, however long the servers are silent.
+ * (7) A successor that reports the primary role may have obeyed an earlier attempt, and lack later
+ *     writes. So that role is no reason to promote it, and only a replica with the primary's
+ *     current replication ID is selected. A primary takes a new ID when it aborts FAILOVER.
  */
 import { chooseReplica, isCandidate } from './choose-replica.ts';
 import { askInfoNow } from './health.ts';
@@ -151,7 +154,7 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
   if (state.nowMs - refusedMs < askMs) return wait;
   if (awaitsReplicas(state, primary)) return wait;
   const pauses = hasFailed || !primary.isStarling;
-  const suits = (one: Replica): boolean => (pauses ? followsStream(one) : isSynced(state, one));
+  const suits = (one: Replica): boolean => followsStream(one) && (pauses || isAttached(state, one));
   const successor =
     chooseReplica(state, primary, (_, one) => suits(one) && hasReported(one)) ??
     chooseReplica(state, primary, (_, one) => suits(one));
@@ -212,9 +215,9 @@ export function watchCatchUp(state: State, primary: Primary, successor: Replica)
   if (silence !== undefined) return silence === wait ? { do: 'reselect' } : silence;
   const error = primary.pause?.error;
   if (error) return { do: refusedForNow.test(error) ? 'failed' : 'skipHandover', reason: error };
-  // In the next two cases, another Sentinel is ahead of us; see (3).
+  // Another Sentinel is ahead of us; see (3).
   if (primary.role === 'slave') return { do: 'reselect' };
-  if (successor.role === 'master' || hasCaughtUp(successor)) return { do: 'promote', successor };
+  if (hasCaughtUp(successor)) return { do: 'promote', successor };
   askAgain(state, primary);
   return wait;
 }
@@ -353,7 +356,7 @@ function askAgain(state: State, primary: Primary): void {
   }
 }
 
-/** Returns true if the replica is connected to its primary and has synchronized. */
-function isSynced(state: State, { isLinkUp, primary, primaryHost, primaryPort, role }: Replica) {
-  return role === 'slave' && isLinkUp && state.isAt(primary.address, primaryHost, primaryPort);
+/** Returns true if the replica is connected to the primary itself, and not through another. */
+function isAttached(state: State, { primary, primaryHost, primaryPort }: Replica): boolean {
+  return state.isAt(primary.address, primaryHost, primaryPort);
 }

@@ -189,9 +189,9 @@ function noteReplica(state: State, replica: Replica, report: Report): void {
   replica.isLinkUp = report.isLinkUp ?? replica.isLinkUp;
   replica.isSyncing = report.isSyncing;
   const { replicationId, role } = replica.primary;
-  if (role === 'master' && replica.isLinkUp && report.replicationId === replicationId) {
-    replica.mayTakeOverLate = false;
-  }
+  const follows = role === 'master' && replica.isLinkUp && report.replicationId === replicationId;
+  // The request to take over may be queued behind this INFO.
+  if (follows && replica.contact.pending === 0) replica.mayTakeOverLate = false;
   replica.isStalled = report.isStalled;
   const rollback = state.isAt(replica.primary.address, host, port) ? report.rollback : undefined;
   if (rollback !== undefined && replica.rollback === undefined) {

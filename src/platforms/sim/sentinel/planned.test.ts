@@ -208,8 +208,45 @@ test('a promotion that arrives after the pause has ended loses no write', () => 
   group.advance(100);
   successor.machine.resume();
   group.until(() => successor.isPrimary);
-  // As in Redis, it is demoted 8 s after the next INFO, whose period is 10 s.
-  group.until(() => !successor.isPrimary && successor.hasKeys, 20_000_000);
+  group.until(() => !successor.isPrimary, 100_000);
+  group.until(() => successor.hasKeys, 9_000_000);
+  assert.ok(old.isPrimary && old.hasKeys);
+});
+
+test('a second handover does not adopt the late takeover of the first', (t) => {
+  const group = pairOf({ failoverTimeoutMs: 2000 });
+  const [old, successor] = group.servers;
+  actLikeRedis(t, group);
+  stallSuccessor(group);
+  group.until(() => hasEnded(group) && old.isPrimary, 7_000_000);
+  group.order(old.machine, serverPort, ['SET', 'k', 'v']);
+  // This Sentinel knows nothing of the first attempt.
+  const { machine, node } = group.sentinels[1];
+  const watched = node?.sentinel.state.primaries.get(primaryName);
+  requestFailover(group, 1);
+  const endUs = group.world.nowUs + 500_000;
+  group.until(() => watched?.handover === 'asked' || group.world.nowUs > endUs);
+  assert.equal(watched?.isFailingOver, true);
+  group.world.wire.cut(old.machine, machine);
+  successor.machine.resume();
+  group.advance(300);
+  group.world.wire.healAll();
+  group.until(() => watched?.isFailingOver === false && successor.hasKeys, 12_000_000);
+  assert.ok(old.hasKeys);
+});
+
+test('a successor that is promoted before it has caught up is not announced', () => {
+  const group = pairWith([noFailover]);
+  const [old, successor] = group.servers;
+  group.world.wire.cut(old.machine, successor.machine);
+  group.order(old.machine, serverPort, ['SET', 'k', 'v']);
+  requestFailover(group);
+  group.until(() => isPaused(group));
+  // The request of an earlier attempt, which was delayed in the network.
+  group.order(successor.machine, serverPort, ['REPLICAOF', 'NO', 'ONE']);
+  group.until(() => hasEnded(group), 11_000_000);
+  group.world.wire.healAll();
+  group.until(() => successor.hasKeys, 20_000_000);
   assert.ok(old.isPrimary && old.hasKeys);
 });
 
