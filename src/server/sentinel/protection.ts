@@ -1,5 +1,5 @@
 /**
- * Protected mode for a Sentinel whose configuration does not mention `protected-mode`. Clients and
+ * Protected mode for a Sentinel whose configuration does not state `protected-mode`. Clients and
  * other Sentinels must be able to connect, so only the commands that change the Sentinel are
  * refused, and only to a remote client that needed no password.
  */
@@ -40,7 +40,8 @@ const changing: ReadonlyMap<string, (ctx: Context) => boolean> = new Map([
 
 const refusal =
   'DENIED This Sentinel has no password, so only local clients can change it. Set requirepass ' +
-  "in its configuration file, or 'protected-mode no' if every host that can reach it is trusted.";
+  "in its configuration file, or begin that file with 'protected-mode no' if every host that can " +
+  'reach it is trusted.';
 
 export function withProtection(command: CommandDefinition, prefix = ''): CommandDefinition {
   const { name, run } = command;
