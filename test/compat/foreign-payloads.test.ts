@@ -184,16 +184,27 @@ async function tunneledPair(t: TestContext, kind: string): Promise<[Node, Node]>
   return [primary, replica];
 }
 
-for (const [name, kind, link] of [
-  ['Redis 8.8', redisLatest, '1'],
-  ['Valkey', valkey, '0'],
-]) {
-  test(`${name} behind a tunnel confirms no write that it may skip`, { skip }, async (t) => {
-    const [primary, replica] = await tunneledPair(t, kind);
-    assert.doesNotMatch((await run(primary, ...expiries)).join(), /ERR/);
-    assert.deepEqual(await run(primary, 'WAIT 1 9000'), [':1\r\n']);
-    await assertSame(primary, replica, 'HPEXPIRETIME h FIELDS 2 f g');
-    assert.deepEqual(await run(primary, 'JSON.SET j $ 1', 'WAIT 1 200'), ['+OK\r\n', ':0\r\n']);
-    assert.equal(await info(primary, 'connected_slaves'), link);
-  });
+async function sendsExpiries(primary: Node, replica: Node): Promise<void> {
+  assert.doesNotMatch((await run(primary, ...expiries)).join(), /ERR/);
+  assert.deepEqual(await run(primary, 'WAIT 1 9000'), [':1\r\n']);
+  await assertSame(primary, replica, 'HPEXPIRETIME h FIELDS 2 f g');
 }
+
+test('Valkey behind a tunnel is disconnected at a write that it may skip', { skip }, async (t) => {
+  const [primary, replica] = await tunneledPair(t, valkey);
+  await sendsExpiries(primary, replica);
+  assert.deepEqual(await run(primary, 'JSON.SET j $ 1', 'WAIT 1 200'), ['+OK\r\n', ':0\r\n']);
+  assert.equal(await info(primary, 'connected_slaves'), '0');
+});
+
+test('Redis 8.8 behind a tunnel skips no write, and syncs once per type', { skip }, async (t) => {
+  const [primary, replica] = await tunneledPair(t, redisLatest);
+  await sendsExpiries(primary, replica);
+  const replies = await run(primary, 'ZADD a 1 m', 'ZMOVEMEMBER a b m', 'ARSET r 0 x');
+  assert.doesNotMatch(replies.join(), /ERR/);
+  assert.deepEqual(await run(primary, 'WAIT 1 9000'), [':1\r\n']);
+  await assertSame(primary, replica, 'ZRANGE b 0 -1', 'ARGET r 0');
+  const syncs = await info(primary, 'sync_full');
+  assert.deepEqual(await run(primary, 'ARSET r 1 y', 'WAIT 1 9000'), [':1\r\n', ':1\r\n']);
+  assert.equal(await info(primary, 'sync_full'), syncs);
+});

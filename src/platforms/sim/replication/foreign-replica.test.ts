@@ -1,4 +1,4 @@
-/** A replica of another kind that the primary cannot query, such as a migration tool. */
+/** A replica that the primary cannot query: a migration tool, or Redis behind a tunnel. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../../common/base/bytes.ts';
@@ -24,7 +24,10 @@ class Migration {
   readonly #to = { host: this.machine.address, port: serverPort };
   #connection: Connection | undefined;
 
-  constructor() {
+  readonly #capabilities: readonly string[];
+
+  constructor(capabilities: readonly string[] = []) {
+    this.#capabilities = capabilities;
     const servers: Server[] = [];
     const args = ['--repl-diskless-sync-delay', '0'];
     startServer(this.machine.boot(), (server) => servers.push(server), args);
@@ -49,6 +52,7 @@ class Migration {
     });
     this.world.advance(100);
     this.#send('REPLCONF', 'listening-port', toolPort);
+    for (const one of this.#capabilities) this.#send('REPLCONF', 'capa', one);
     this.received = '';
     this.#send('PSYNC', id, offset);
     this.world.advance(1500);
@@ -123,4 +127,36 @@ test('a replica needs a full sync when it answers that it lacks the command', ()
   migration.client.ask('DEL', 'h');
   migration.resume();
   assert.match(migration.received, /\+FULLRESYNC/);
+});
+
+const redis8 = ['psync2', 'rdb-channel-repl'];
+
+test('Redis gets a full sync instead of a write that it may skip', () => {
+  const redis = new Migration(redis8);
+  const { id, offset } = redis.server.replication;
+  assert.equal(redis.confirmations(), '1');
+  assert.equal(redis.client.ask('JSON.SET', 'j', '$', 1), 'OK');
+  assert.equal(redis.confirmations(), '0');
+  assert.doesNotMatch(redis.received, /JSON\.SET/);
+  assert.match(redis.machine.lines.join(), /Disconnecting replica .*json\.set/);
+  redis.sync(id, offset + 1);
+  assert.match(redis.received, /\+FULLRESYNC/);
+});
+
+test('Redis gets the commands of a module whose data it has loaded, and of no other', () => {
+  const redis = new Migration(redis8);
+  const { client, server } = redis;
+  assert.equal(redis.confirmations(), '1');
+  client.ask('JSON.SET', 'j', '$', 1);
+  redis.sync('?', -1);
+  // This write arrives while the replica is loading.
+  client.ask('JSON.NUMINCRBY', 'j', '$', 1);
+  assert.equal(redis.confirmations(), '1');
+  redis.resume();
+  client.ask('JSON.SET', 'j', '$', 3);
+  assert.equal(redis.confirmations(), '1');
+  assert.match(redis.received, /^\+CONTINUE.*JSON\.SET/s);
+  client.ask('BF.ADD', 'b', 1);
+  redis.world.advance(100);
+  assert.equal(server.replication.replicas.count, 0);
 });

@@ -5,11 +5,15 @@
  * (1) A write can reach the stream although a replica lacks its command: the replica may be
  *     disconnected, or the write may come from this server's own primary. That replica must not
  *     resume from before the write.
- * (2) If we cannot tell, the write is accepted. Valkey, which has few of these commands, is then
- *     treated as in (1). Any other replica may be Redis with its modules, or a migration tool that
- *     cannot resync. It gets the write, but is *in doubt*: it confirms nothing from there on, until
- *     it has answered or has done a full sync.
+ * (2) If we cannot tell, the write is accepted, and the replica is treated as in (1). Its full sync
+ *     then has the write's effect, or fails.
+ * (3) A replica cannot load a data type that it lacks, so its payload shows what it has. That holds
+ *     from the start of the transfer, because it applies the stream only after loading.
+ * (4) A replica that does not announce PSYNC2 is a migration tool, which may be unable to resync.
+ *     It gets the write, but is *in doubt*: it confirms nothing from there on, until it has
+ *     answered or has done a full sync.
  */
+import { assert } from '../../../common/base/assert.ts';
 import type { ReplicaSupport } from '../../../database/engine/gates/replica-support.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { Replication } from '../replication.ts';
@@ -36,6 +40,8 @@ class Known {
   readonly doubts = new Map<string, number>();
   /** The connection whose full sync must complete, because it has ended earlier doubts. */
   resync: Replica | undefined;
+  /** The connection of the latest full sync, and a command of each data type in it; see (3). */
+  payload: { readonly receiver: Replica; readonly commands: readonly string[] } | undefined;
 }
 
 export class ForeignReplicas implements ReplicaSupport {
@@ -88,16 +94,25 @@ export class ForeignReplicas implements ReplicaSupport {
     return resync?.isLoaded !== false && !needs.some((need) => this.#mustResync(replica, need));
   }
 
-  /** Called when the replica is about to get the stream after `offset`. */
-  streamBegins(replica: Replica, offset: number, after: 'fullSync' | 'resume'): void {
+  /** Returns false if the replica may lack what the stream after a running snapshot needs. */
+  canJoin(replica: Replica, offset: number): boolean {
+    return !isForeign(replica) || this.#needsAfter(offset).length === 0;
+  }
+
+  /** `commands` has one command of each data type in the payload that not every server has. */
+  fullSyncBegins(replica: Replica, commands: readonly string[]): void {
     if (!isForeign(replica) || replica.preferences.wantsDataOnly) return;
     const known = this.#knownOf(replica);
-    if (after === 'fullSync') {
-      const isOwed = known.doubts.size > 0 || known.resync?.isLoaded === false;
-      known.resync = isOwed ? replica : undefined;
-      known.doubts.clear();
-    }
-    replica.trustedOffset = Math.min(...known.doubts.values());
+    const isOwed = known.doubts.size > 0 || known.resync?.isLoaded === false;
+    known.resync = isOwed ? replica : undefined;
+    known.doubts.clear();
+    known.payload = isTool(replica) ? undefined : { receiver: replica, commands };
+  }
+
+  /** Called when the replica is about to get the stream after `offset`. */
+  resumes(replica: Replica, offset: number): void {
+    if (!isForeign(replica) || replica.preferences.wantsDataOnly) return;
+    replica.trustedOffset = Math.min(...this.#knownOf(replica).doubts.values());
     for (const need of this.#needsAfter(offset)) {
       if (this.#supportOf(replica, need) !== 'yes') this.#doubt(replica, need, offset);
     }
@@ -108,17 +123,22 @@ export class ForeignReplicas implements ReplicaSupport {
     return [...this.#ends].filter(([, end]) => end > offset).map(([need]) => need);
   }
 
-  #supportOf({ name, preferences }: Replica, need: string): Support {
-    const answer = this.#known.get(name)?.answer;
-    return supportOf(this.#server.engine, { answer, preferences }, need);
+  #supportOf(replica: Replica, need: string): Support {
+    const { name, preferences } = replica;
+    const { answer, payload } = this.#known.get(name) ?? {};
+    const isProof =
+      payload !== undefined && (payload.receiver === replica || payload.receiver.isLoaded);
+    const loaded = isProof ? payload.commands : [];
+    return supportOf(this.#server.engine, { answer, loaded, preferences }, need);
   }
 
   #mustResync(replica: Replica, need: string): boolean {
     const support = this.#supportOf(replica, need);
-    return support === 'no' || (support === 'maybe' && replica.preferences.statesVersion);
+    return support === 'no' || (support === 'maybe' && !isTool(replica));
   }
 
   #doubt(replica: Replica, need: string, offset: number): void {
+    assert(isTool(replica), 'foreign replicas: a server gets no write that it may skip');
     const { doubts } = this.#knownOf(replica);
     replica.trustedOffset = Math.min(replica.trustedOffset, offset);
     if (doubts.has(need)) return;
@@ -222,4 +242,9 @@ export class ForeignReplicas implements ReplicaSupport {
 /** A tool that only reads the stream announces no port. */
 function isForeign({ isServer, port, preferences }: Replica): boolean {
   return isServer && port !== 0 && !preferences.capabilities.has(rdb17Capability);
+}
+
+/** See (4). Redis has announced PSYNC2 since 4.0. */
+function isTool({ preferences }: Replica): boolean {
+  return !preferences.takesNewId && !preferences.statesVersion;
 }

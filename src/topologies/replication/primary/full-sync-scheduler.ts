@@ -33,6 +33,8 @@ export class FullSyncScheduler implements SyncOwner {
   #sync: FullSync | undefined;
   /** The backlog that existed when `#sync` started. */
   #backlogOfSync: Backlog | undefined;
+  /** A command of each data type in `#sync` that its replicas have not announced. */
+  #commandsOfSync: readonly string[] = [];
   /** True while other snapshots have their turn; see (3). */
   #isYielding = false;
   /** The number of consecutive server ticks that ended with a snapshot running. */
@@ -57,7 +59,8 @@ export class FullSyncScheduler implements SyncOwner {
   join(replica: Replica): void {
     const { config, saving, snapshots } = this.#server;
     const sync = this.#sync;
-    if (sync?.isFor(replica.preferences.copy) === true && this.#hasStreamAfter(sync)) {
+    const suits = sync?.isFor(replica.preferences.copy) === true && this.#hasStreamAfter(sync);
+    if (suits && this.#replication.replicas.foreign.canJoin(replica, sync.offset)) {
       this.#begin(replica, sync);
       this.#log('notice', 'Waiting for end of BGSAVE for SYNC');
     } else if (snapshots.running === 'replicas') {
@@ -168,11 +171,19 @@ export class FullSyncScheduler implements SyncOwner {
       : new DiskSync(this.#server, this, offset, copy);
     this.#sync = sync;
     this.#backlogOfSync = backlog;
+    this.#commandsOfSync = this.#commandsFor(waiting[0]);
     for (const replica of waiting) this.#begin(replica, sync);
     if (!sync.start()) {
       for (const { connection } of waiting) connection.close('now');
       this.made(sync, false);
     } else if (!toSockets) this.#syncFile.begins();
+  }
+
+  #commandsFor({ preferences }: Replica): string[] {
+    const { keyspace } = this.#server.engine;
+    // Values that wait to be freed count as data of their type, but are not in the payload.
+    if (keyspace.reclaimer.pendingObjects > 0) return [];
+    return this.#incompatible.requiredCapabilitiesOf(preferences, keyspace).map(commandOf);
   }
 
   /** Returns true if the replica can load the data set; otherwise rejects it. */
@@ -209,7 +220,7 @@ export class FullSyncScheduler implements SyncOwner {
     assert(replica.state === 'waiting', 'full sync: a replica gets one payload');
     assert(this.#hasStreamAfter(sync), 'full sync: the backlog has the stream after the snapshot');
     replica.beginSync(sync.offset);
-    this.#replication.replicas.foreign.streamBegins(replica, sync.offset, 'fullSync');
+    this.#replication.replicas.foreign.fullSyncBegins(replica, this.#commandsOfSync);
     sync.add(replica);
     if (!replica.isOld) {
       session.reply.simple(`FULLRESYNC ${this.#replication.history.id} ${sync.offset}`);

@@ -1,6 +1,6 @@
 /**
  * Decides whether a Redis or Valkey replica has what a write needs (`gates/replica-support.ts`),
- * from its handshake and from its answer to our query, if there was one.
+ * from its answer to our query, or else from its handshake and from the data that it has loaded.
  */
 import { latin1Bytes } from '../../../common/base/bytes.ts';
 import type { Engine } from '../../../database/engine/engine.ts';
@@ -13,6 +13,8 @@ import type { ReplicaAnswer } from './replica-query.ts';
 interface Evidence {
   readonly preferences: Preferences;
   readonly answer: ReplicaAnswer | undefined;
+  /** A command of each data type that it has loaded. */
+  readonly loaded: readonly string[];
 }
 
 /** The needs that Valkey 9 has added. */
@@ -20,7 +22,7 @@ const fieldExpiryNeeds: readonly string[] = ['hpexpireat', 'hsetex'];
 
 export function supportOf(
   { registry }: Pick<Engine, 'registry'>,
-  { answer, preferences }: Evidence,
+  { answer, loaded, preferences }: Evidence,
   need: string,
 ): Support {
   const isValkey = preferences.statesVersion;
@@ -37,13 +39,18 @@ export function supportOf(
     const hasNone = answer !== undefined && [...answer.modules].every((name) => name === 'lua');
     return module !== undefined && hasNone ? 'no' : 'maybe';
   }
-  const since = releaseOf(
-    registry.findOriginal(latin1Bytes(need), 0, need.length)?.row.since ?? '',
-  );
-  const release = releaseOf(answer?.version ?? (preferences.isRedis8 ? '8.0' : '7.0'));
+  const since = (name: string): number =>
+    releaseOf(registry.findOriginal(latin1Bytes(name), 0, name.length)?.row.since ?? '');
+  const ofCore = loaded.filter((name) => moduleOfCommand(name) === undefined);
+  const release =
+    answer === undefined
+      ? Math.max(releaseOf(preferences.isRedis8 ? '8.0' : '7.0'), ...ofCore.map(since))
+      : releaseOf(answer.version);
+  const hasModule =
+    module === undefined ||
+    (answer?.modules.has(module) ?? loaded.some((name) => moduleOfCommand(name) === module));
   // The versions of Starling's own commands begin with 0.
-  const isOldEnough = since >= releaseOf('1.0') && since <= release;
-  if (isOldEnough && (module === undefined || answer?.modules.has(module))) return 'yes';
+  if (since(need) >= releaseOf('1.0') && since(need) <= release && hasModule) return 'yes';
   return answer === undefined ? 'maybe' : 'no';
 }
 

@@ -123,7 +123,7 @@ export class SyncRequests {
     this.#record(replica, wanted, answer);
     this.#replication.replicas.add(replica);
     replica.offset = wanted.offset - 1;
-    this.#replication.replicas.foreign.streamBegins(replica, replica.offset, 'resume');
+    this.#replication.replicas.foreign.resumes(replica, replica.offset);
     replica.state = 'online';
     replica.isLoaded = true;
     const reply = replica.preferences.takesNewId ? `CONTINUE ${history.id}` : 'CONTINUE';
