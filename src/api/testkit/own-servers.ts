@@ -5,12 +5,16 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { attempt } from '../../platforms/node/failures.ts';
 
+/** The worker processes of Jest, of Vitest before 4, and of later ones. */
+const workerProgram = /\/(?:processChild|entry\/process|workers\/(?:vmF|f)orks)\.js$/;
+
 /** `at` is a port, or the path of a Unix socket. */
 export function descendsFromRunner(at: number | string): boolean {
   const inodes = inodesAt(at);
   if (inodes.length === 0) return false;
-  // A runner's global set-up runs in the parent of its worker processes.
-  const runner = process.send === undefined ? process.pid : process.ppid;
+  // A runner's global set-up runs in the parent of its worker processes. The parent of the runner
+  // itself, such as a task runner or an editor, may also have started the developer's own server.
+  const runner = workerProgram.test(process.argv[1] ?? '') ? process.ppid : process.pid;
   const links = new Set(
     namesIn('/proc')
       .map(Number)
