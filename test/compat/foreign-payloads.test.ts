@@ -200,7 +200,7 @@ test('Valkey behind a tunnel is disconnected at a write that it may skip', { ski
 test('Redis 8.8 behind a tunnel skips no write, and syncs once per type', { skip }, async (t) => {
   const [primary, replica] = await tunneledPair(t, redisLatest);
   await sendsExpiries(primary, replica);
-  const replies = await run(primary, 'ZADD a 1 m', 'ZMOVEMEMBER a b m', 'ARSET r 0 x');
+  const replies = await run(primary, 'ZADD a 1 m', 'ZMOVE a b MIN', 'ARSET r 0 x');
   assert.doesNotMatch(replies.join(), /ERR/);
   assert.deepEqual(await run(primary, 'WAIT 1 9000'), [':1\r\n']);
   await assertSame(primary, replica, 'ZRANGE b 0 -1', 'ARGET r 0');

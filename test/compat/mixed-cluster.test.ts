@@ -109,6 +109,29 @@ test('other servers join a cluster that has a password only when a member names 
   }
 });
 
+test('redis-cli adds other servers as replicas to a cluster that has a password', {
+  skip: [valkey, redis, released].includes('') && 'a peer or the previous release is not set',
+}, async (t) => {
+  const [primary, other] = await clusterOf(t, [starling, starling]);
+  const role = ['--cluster-slave', '--cluster-master-id', primary.id];
+  const login = ['--masterauth', password];
+  const [stranger, ...nodes] = await Promise.all([
+    nodeOf(t, redis, []),
+    ...[redis, valkey, released].map((program) => nodeOf(t, program, login)),
+  ]);
+  const add = (node: Node): Promise<void> =>
+    manage(
+      [redis.replace(/server$/, 'cli')],
+      'add-node',
+      addressOf(node),
+      addressOf(other),
+      ...role,
+    );
+  await Promise.all([stranger, ...nodes].map(add));
+  for (const node of nodes) await Promise.all([knows(primary, node), knows(other, node)]);
+  assert.ok(!(await primary.peer.text('CLUSTER', 'NODES')).includes(stranger.id));
+});
+
 test('the tool adds a Redis node to a cluster that has a password', { skip: !redis }, async (t) => {
   const [[own], real] = await Promise.all([clusterOf(t, [starling]), nodeOf(t, redis, [])]);
   await manage([process.execPath, cliPath], 'add-node', addressOf(real), addressOf(own));

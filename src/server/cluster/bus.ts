@@ -10,7 +10,6 @@
 import { Failure } from '../../common/platform/failure.ts';
 import type { Address, Connection } from '../../common/platform/network.ts';
 import { EarlierWrites } from '../../database/engine/waiting/earlier-writes.ts';
-import { admits, type Meeting } from '../../topologies/cluster/admission.ts';
 import {
   headerBytes,
   type LightPacket,
@@ -29,7 +28,6 @@ import type { ClusterMode } from './cluster-mode.ts';
  */
 const unknownNodeBytesMax = 8 * 1024 * 1024;
 const busPortMax = 65_535;
-const refusalLogPeriodMs = 1000;
 
 export class Bus implements BusOwner {
   /** Counts of links closed for exceeding the send buffer limit, and of dropped packets. */
@@ -46,7 +44,6 @@ export class Bus implements BusOwner {
   readonly #mode: ClusterMode;
   readonly #listeners: Listeners;
   readonly #connections = new Map<BusLink, BusConnection>();
-  #nextRefusalLogMs = 0;
   #unsent: BusConnection[] = [];
   /** Forgets the request for a manual failover that waits, if there is one. */
   #cancelFailover: (() => void) | undefined;
@@ -195,31 +192,12 @@ export class Bus implements BusOwner {
     this.#server.event(work);
   }
 
-  packet(link: BusLink, packet: Packet | LightPacket): void {
-    if (packet.body.is === this.unheard) return;
-    const { body, header } = packet;
-    if (body.is === 'meet' && header && this.#refuses({ link, header, proof: body.proof })) return;
+  packet(link: BusLink, received: Packet | LightPacket): void {
+    if (received.body.is === this.unheard) return;
+    const packet = this.#mode.applicants.screen(link, received);
+    if (packet === undefined) return;
     if (packet.body.is === 'mfstart') this.#requestFailover(link, packet);
     else this.#receive(link, packet);
-  }
-
-  /**
-   * A refused MEET gets no reply, so the sender's handshake times out. The link stays open, because
-   * Redis would reconnect with PING, and take the reply to that for its admission.
-   */
-  #refuses(meeting: Meeting): boolean {
-    const { cluster, nowMs } = this.#mode;
-    if (admits(this.#server.engine, cluster, meeting)) return false;
-    if (nowMs < this.#nextRefusalLogMs) return true;
-    this.#nextRefusalLogMs = nowMs + refusalLogPeriodMs;
-    const { header, link } = meeting;
-    const address = `${header.host || link.remoteHost} ${header.port} ${header.busPort}`;
-    this.#server.log.write(
-      'warning',
-      `Ignoring MEET from ${link.remoteHost}, which has not proved a password. ` +
-        `To admit that node, run CLUSTER MEET ${address} on this one.`,
-    );
-    return true;
   }
 
   #receive(link: BusLink, packet: Packet | LightPacket): void {

@@ -32,6 +32,7 @@ import {
 } from '../../topologies/cluster/slot-migration/slot-ranges.ts';
 import type { ClientView } from '../../topologies/cluster/topology.ts';
 import type { Server } from '../server.ts';
+import { Applicants } from './applicants.ts';
 import { Bus } from './bus.ts';
 import { clientViewOf } from './client-view.ts';
 import { ServerDataState } from './data-state.ts';
@@ -54,6 +55,7 @@ export class ClusterMode implements ClusterService {
   readonly cluster: Cluster;
   readonly settings: ClusterSettings;
   readonly bus: Bus;
+  readonly applicants: Applicants;
   readonly dataState: ServerDataState;
   readonly ends: SlotEnds;
   readonly scanMark: string;
@@ -85,6 +87,7 @@ export class ClusterMode implements ClusterService {
     const journalPath = `${config.text('cluster-config-file')}.journal`;
     this.#journal = new JournalFile(platform.disk, journalPath, this.cluster.journal);
     this.bus = new Bus(server, this);
+    this.applicants = new Applicants(server, this);
     this.ends = new SlotEnds(server, this);
     this.scanMark = server.runId.slice(0, 6);
     this.#redirects = this.#redirectsOf(server);

@@ -49,7 +49,15 @@ export interface ClusterReader {
   readonly linksOverLimit: number;
   /** The exports and imports of slots that are running. Raft groups report theirs in INFO. */
   readonly slotMigrationCount?: number;
+  readonly applicants?: RefusedNodes;
   viewOf(session: Session): ClientView;
+}
+
+/** Lets the client that creates a cluster know of the nodes that cannot join it. */
+export interface RefusedNodes {
+  noteCreator(session: Session): void;
+  /** Returns the error for that client, if the creation cannot finish. */
+  obstacleFor(session: Session): string | undefined;
 }
 
 /** The server's interface to its cluster state machine. */
@@ -130,11 +138,7 @@ export function clusterFamily(
         replyLinks(service.cluster, reply, (link) => service.pendingBytes(link));
       }),
       meet: inCluster(meet),
-      nodes: reading(({ reply, session }, service) => {
-        const { cluster } = service;
-        const lines = nodesText(cluster, cluster.members.all, service.viewOf(session));
-        reply.verbatim('txt', `${lines.join('\n')}\n`);
-      }),
+      nodes: reading(listNodes),
       replicas: reading(replicas),
       replicate: inCluster(empties(replicate)),
       reset: inCluster(empties(reset)),
@@ -143,7 +147,7 @@ export function clusterFamily(
         if (failure !== undefined) fail(`ERR error saving the cluster node config: ${failure}`);
         reply.ok();
       }),
-      'set-config-epoch': inCluster(orders(setEpoch)),
+      'set-config-epoch': inCluster(setEpoch),
       setslot: inCluster(setSlot),
       slaves: reading(replicas),
       ...migrationHandlers(inCluster),
@@ -419,6 +423,15 @@ function bumpEpoch({ reply }: Context, service: ClusterService): void {
   reply.simple(`${isBumped ? 'BUMPED' : 'STILL'} ${cluster.myself.configEpoch}`);
 }
 
-function setEpoch({ args }: Context, operator: Operator): string | undefined {
-  return operator.setEpoch(args.integer(2));
+function setEpoch(ctx: Context, service: ClusterService): void {
+  orders(({ args }, operator) => operator.setEpoch(args.integer(2)))(ctx, service);
+  service.applicants?.noteCreator(ctx.session);
+}
+
+function listNodes({ reply, session }: Context, reader: ClusterReader): void {
+  const { applicants, cluster } = reader;
+  const obstacle = applicants?.obstacleFor(session);
+  if (obstacle !== undefined) fail(obstacle);
+  const lines = nodesText(cluster, cluster.members.all, reader.viewOf(session));
+  reply.verbatim('txt', `${lines.join('\n')}\n`);
 }

@@ -8,7 +8,12 @@
  *     included only while it is flagged as failing. It is included then because the majority needs
  *     failure reports about it to agree on a failover.
  */
-import type { Extensions, Gossip as GossipEntry, HeartbeatType } from './bus/packet.ts';
+import {
+  type Extensions,
+  type Gossip as GossipEntry,
+  type HeartbeatType,
+  noProof,
+} from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
 import { type BusLink, type ClusterNode, type NodeAddress, nodeFlags } from './node.ts';
 
@@ -39,9 +44,11 @@ export class Gossip {
     if (!link.isInbound && is !== 'pong' && node !== undefined && node.pingSentMs === 0) {
       node.pingSentMs = cluster.nowMs;
     }
-    const gossip = this.#choose(node).map((each) => this.#entryOf(each));
+    const gossip = this.#choose(link).map((each) => this.#entryOf(each));
     const body = { is, gossip, extensions: this.#extensionsFor(node) };
-    cluster.send(link, is === 'meet' ? { ...body, proof: node?.meetProof ?? '' } : body);
+    const isToPrimary = is === 'ping' && node !== undefined && node === cluster.myself.primary;
+    if (is === 'meet') cluster.send(link, { ...body, proof: node?.meetProof || noProof });
+    else cluster.send(link, isToPrimary ? { ...body, proof: noProof } : body);
   }
 
   /**
@@ -89,10 +96,11 @@ export class Gossip {
     return { hostname, humanName: '', shardId: '', views: '', openSlots: '', forgotten: [] };
   }
 
-  #choose(receiver: ClusterNode | undefined): ClusterNode[] {
+  #choose({ isOutsider, node: receiver }: BusLink): ClusterNode[] {
     const { members, random } = this.#cluster;
     const { all } = members;
-    const wanted = Math.min(Math.max(entriesMin, Math.floor(all.length / 10)), all.length - 2);
+    const others = all.length - (isOutsider ? 1 : 2);
+    const wanted = Math.min(Math.max(entriesMin, Math.floor(all.length / 10)), others);
     const chosen: ClusterNode[] = [];
     const packet = ++this.#packet;
     for (let draws = wanted * drawsPerEntry; draws > 0 && chosen.length < wanted; draws--) {

@@ -87,6 +87,8 @@ export class BusLink {
   senderId = '';
   /** Whether the latest header that arrived on this link had the flag `lightHeader`. */
   takesLightHeader = false;
+  /** True if we have refused the peer's MEET, so that it is not among our nodes. */
+  isOutsider = false;
   /** When we last sent a Pub/Sub message with the full header. */
   introducedMs = 0;
 

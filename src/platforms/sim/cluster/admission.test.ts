@@ -1,6 +1,6 @@
 /** Which nodes can join a cluster that has a password. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { latin1Bytes } from '../../../common/base/bytes.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import { ServerMember } from '../harness/member.ts';
@@ -27,11 +27,30 @@ class Node {
   }
 
   ask(line: string): string {
+    return this.connect()(line);
+  }
+
+  /** Returns a function that runs commands on one new connection. */
+  connect(): (line: string) => string {
     const client = PipelinedClient.open(this.#clientPlatform, this.member.machine.address);
     this.#world.runUntil(() => client.connection !== undefined, 1_000_000);
-    for (const one of [`AUTH ${this.#login}`, line]) client.send(one.split(' ').map(latin1Bytes));
-    this.#world.runUntil(() => client.replies.length === 2, 1_000_000);
-    return String(client.replies[1]);
+    const ask = (line: string): string => {
+      client.send(line.split(' ').map(latin1Bytes));
+      this.#world.runUntil(() => client.replies.length > 0, 1_000_000);
+      return String(client.replies.shift());
+    };
+    ask(`AUTH ${this.#login}`);
+    return ask;
+  }
+
+  /** Makes the node send no proof. */
+  actLikeRedis(t: TestContext): this {
+    const { cluster } = this.member.server?.cluster ?? assert.fail();
+    const send = cluster.send.bind(cluster);
+    t.mock.method(cluster, 'send', (...[link, body]: Parameters<typeof send>) =>
+      send(link, 'proof' in body ? { ...body, proof: '' } : body),
+    );
+    return this;
   }
 
   meet({ member }: Node): void {
@@ -90,3 +109,52 @@ for (const [what, args] of Object.entries({ no: [], another: ['--requirepass', '
     assert.equal(sizes(world, member, stranger), '2,2');
   });
 }
+
+const replicating = [...secret, '--masterauth', 'secret'];
+
+test('a Redis node joins when it logs in as a replica, and stays out once forgotten', (t) => {
+  const world = new World(5);
+  const primary = new Node(world, 'primary', secret);
+  const added = new Node(world, 'added', replicating).actLikeRedis(t);
+  const stranger = new Node(world, 'stranger', []).actLikeRedis(t);
+  primary.ask('CLUSTER ADDSLOTSRANGE 0 16383');
+  const other = new Node(world, 'other', secret);
+  other.meet(primary);
+  world.advance(timeoutMs);
+  for (const node of [added, stranger]) node.meet(other);
+  assert.equal(sizes(world, primary, other), '2,2');
+  const replicate = `CLUSTER REPLICATE ${primary.ask('CLUSTER MYID')}`;
+  for (const node of [added, stranger]) assert.equal(node.ask(replicate), 'OK');
+  assert.equal(sizes(world, primary, other), '3,3');
+  assert.equal(primary.ask(`CLUSTER FORGET ${added.ask('CLUSTER MYID')}`), 'OK');
+  assert.equal(sizes(world, primary, other), '2,2');
+});
+
+test('a forgotten Starling replica stays out when it reconnects', () => {
+  const world = new World(6);
+  const [primary, replica] = ['a', 'b'].map((name) => new Node(world, name, replicating));
+  replica.meet(primary);
+  assert.equal(sizes(world, primary), '2');
+  assert.equal(replica.ask(`CLUSTER REPLICATE ${primary.ask('CLUSTER MYID')}`), 'OK');
+  world.advance(timeoutMs);
+  assert.equal(primary.ask(`CLUSTER FORGET ${replica.ask('CLUSTER MYID')}`), 'OK');
+  assert.equal(primary.ask('CLIENT KILL TYPE replica'), '1');
+  assert.equal(sizes(world, primary), '1');
+});
+
+test('only the client that creates a cluster is told which command admits a Redis primary', (t) => {
+  const world = new World(7);
+  const first = new Node(world, 'first', secret);
+  const redis = new Node(world, 'redis', secret).actLikeRedis(t);
+  const creator = first.connect();
+  creator('CLUSTER ADDSLOTSRANGE 0 99');
+  redis.ask('CLUSTER ADDSLOTSRANGE 100 16383');
+  assert.equal(creator('CLUSTER SET-CONFIG-EPOCH 1'), 'OK');
+  redis.meet(first);
+  assert.equal(sizes(world, first, redis), '1,1');
+  assert.match(first.ask('CLUSTER NODES'), /myself/);
+  const [command] = /CLUSTER MEET .*/.exec(creator('CLUSTER NODES')) ?? assert.fail();
+  assert.equal(first.ask(command), 'OK');
+  assert.equal(sizes(world, first, redis), '2,2');
+  assert.match(creator('CLUSTER NODES'), /100-16383/);
+});

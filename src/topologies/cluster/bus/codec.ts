@@ -103,7 +103,7 @@ export function decodePacket(bytes: Uint8Array): Packet | LightPacket | Unread {
     ? decodeHeartbeat(type, bytes, numberIn(bytes, frameFields.count), isExtended ? extensions : 0)
     : bodyOf(type, bytes);
   if (body === undefined) return 'broken';
-  return { header, body: body.is === 'meet' ? withProof(body, bytes) : body };
+  return { header, body: body.is === 'meet' || body.is === 'ping' ? withProof(body, bytes) : body };
 }
 
 function withProof(body: Heartbeat, bytes: Uint8Array): Heartbeat {

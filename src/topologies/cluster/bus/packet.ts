@@ -68,6 +68,11 @@ export const headerFields = {
 
 /** In MEET, the sender's proof of a password; see ../admission.ts. Redis writes zeros here. */
 export const proofField = text(2225, 20);
+/**
+ * Says that the sender can prove a password, but does not: in a MEET without one, and in a
+ * replica's PING to its primary.
+ */
+export const noProof = '-'.repeat(proofField.bytes);
 
 export const gossipBytes = 104;
 
