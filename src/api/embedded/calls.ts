@@ -392,8 +392,11 @@ export class Calls {
     });
     let why = 'the server closed the connection';
     stream.unref();
-    stream.on('error', (error: Error) => {
+    stream.on('error', (error: NodeJS.ErrnoException) => {
       why = error.message;
+      // A new connection would wait as long again.
+      const isLate = error.code === 'ETIMEDOUT' && this.#state === 'greeting';
+      if (isLate && this.#stream === stream) this.#lose(error);
     });
     stream.on('close', () => {
       if (this.#stream !== stream) return;

@@ -7,6 +7,9 @@
  * (1) A failure during `start` rejects it. A later failure is reported and retried with backoff.
  * (2) A database whose data has been deleted closes for good. It neither starts again empty, nor
  *     joins another database that has the same path.
+ * (3) Once other processes have had sessions on its server, the owner also hands over before a
+ *     signal ends it. A single process leaves signals alone, because a listener has to wait for the
+ *     event loop. The listener stays, because removing it would discard a pending signal.
  */
 
 import { once } from 'node:events';
@@ -27,16 +30,16 @@ import type { Stream } from './calls.ts';
 import { Connections } from './connections.ts';
 import { copyData, layoutOf, makeCopy } from './copy.ts';
 import { DataDirectory, ignoreInGit, makePrivate, pathOf } from './data-directory.ts';
-import { DrainingSocket } from './draining-socket.ts';
 import type { Database } from './index.ts';
-import type { FromServer } from './messages.ts';
+import { type FromServer, farewell } from './messages.ts';
 import { LatestModules } from './modules.ts';
 import { changedFilesWarning, Demand } from './owner-options.ts';
 import { onProcessEnd } from './process-end.ts';
 import { pause, type Role, takeRole } from './roles.ts';
+import { hasHandover } from './sessions/handover-file.ts';
 import type { Settings } from './settings.ts';
 import { snapshotOf } from './snapshot.ts';
-import { UnsentWrites } from './unsent-writes.ts';
+import { Streams } from './streams.ts';
 import { urlOf } from './url.ts';
 
 const backoffMsMin = 50;
@@ -60,9 +63,10 @@ export class OpenDatabase extends Caller implements Database {
   readonly #renewal: NodeJS.Timeout;
   readonly #demand: Demand;
   protected readonly connections: Connections;
-  readonly #unsent = new UnsentWrites();
+  readonly #streams: Streams;
   readonly #endRoute: () => void;
   readonly #offProcessEnd: () => void;
+  #offSignals: (() => void) | undefined;
   #role: Role | undefined;
   #endRoleNow: (() => string | undefined) | undefined;
   /** Log lines from before the caller could add a listener. */
@@ -86,9 +90,19 @@ export class OpenDatabase extends Caller implements Database {
     this.#directory = new DataDirectory(directory, settings);
     this.#demand = new Demand(settings.policy);
     this.connections = new Connections((failures) => this.#connect(failures), settings.password);
+    this.#streams = new Streams({
+      directory,
+      address: this.#address,
+      process: this.#demand.name,
+      timeoutMs: settings.timeoutMs,
+      owner: () => {
+        if (this.#closing.signal.aborted || this.#directory.isReplaced) return 'closed';
+        return this.#role === undefined ? 'none' : (this.#role.server ?? 'other');
+      },
+    });
     this.#endRoute = routePath(this.#address, {
-      open: (start) => this.#role?.server?.connect?.(start),
-      watch: this.#unsent.watch,
+      open: (start) => this.openStream(start),
+      watch: this.#streams.unsent.watch,
     });
     this.#renewal = setInterval(() => this.#keepAlias(), aliasCheckMs);
     if (!settings.keepsProcess) this.#renewal.unref();
@@ -126,6 +140,12 @@ export class OpenDatabase extends Caller implements Database {
   get isDeleted(): boolean {
     const aof = this.#aofDirectory;
     return this.#directory.isReplaced || (aof !== undefined && !existsSync(aof));
+  }
+
+  /** Connects a client. Returns undefined if an ordinary socket leads to this process's server. */
+  openStream(start?: Promise<unknown>): Stream | undefined {
+    const server = this.#role?.server;
+    return server === undefined ? this.#streams.carried() : server.connect?.(start);
   }
 
   async copy(destination: string | URL): Promise<void> {
@@ -223,6 +243,7 @@ export class OpenDatabase extends Caller implements Database {
   #release(): void {
     this.#forget();
     this.#offProcessEnd();
+    this.#offSignals?.();
     this.#endRoute();
     this.#demand.release();
     this.#directory.close();
@@ -231,13 +252,20 @@ export class OpenDatabase extends Caller implements Database {
   /** Events and warnings are no longer delivered, so a failure goes to standard error. */
   #exit(): void {
     this.connections.flush();
+    this.#streams.flush();
     // A server on this thread could not read in the meantime.
-    const isSent = this.#role?.server?.connect !== undefined || this.#unsent.sendNow();
+    const isSent = this.#role?.server?.connect !== undefined || this.#streams.unsent.sendNow();
     const why = this.#endRoleNow?.() ?? (isSent ? undefined : 'it did not read the last commands');
     if (why !== undefined && !this.isDeleted) {
       attemptVoid(() => writeSync(2, `The database in ${this.directory} failed: ${why}\n`));
     }
     this.#release();
+  }
+
+  /** See (3). A signal calls the `exit` of every listener, so this one needs none. */
+  #handleSignals(): void {
+    if (this.#closing.signal.aborted) return;
+    this.#offSignals ??= onProcessEnd({ needsSignals: true, beforeExit() {}, exit() {} });
   }
 
   #keepAlias(): void {
@@ -259,9 +287,9 @@ export class OpenDatabase extends Caller implements Database {
     for (; !signal.aborted && monotonicMs() < deadlineMs; await pause(reconnectMs)) {
       if (this.#directory.isReplaced) throw this.#deletion;
       if (this.#role === undefined) continue;
-      const stream =
-        this.#role.server?.connect?.() ??
-        this.#unsent.watch(new DrainingSocket().connect(this.#address));
+      const { server } = this.#role;
+      if (server === undefined) return Object.assign(this.#streams.carried(), { farewell });
+      const stream = server.connect?.() ?? this.#streams.socket();
       if (await once(stream, 'connect').then(Boolean, () => false)) return stream;
     }
     throw new Error(`No server for ${this.directory} accepts connections`);
@@ -280,6 +308,7 @@ export class OpenDatabase extends Caller implements Database {
       receive: (message) => this.#receive(message),
       onExit: (end) => {
         this.#endRoleNow = end;
+        if (end !== undefined && hasHandover(this.directory)) this.#handleSignals();
       },
     });
     this.#role.server?.replaceHandlers?.(this.#modules.current);
@@ -288,6 +317,7 @@ export class OpenDatabase extends Caller implements Database {
 
   #receive(message: FromServer): void {
     if (message.is === 'warning') process.emitWarning(message.text, 'StarlingWarning');
+    else if (message.is === 'shared') this.#handleSignals();
     else if (message.is === 'problem') {
       this.#report(new Error(`The database in ${this.directory} failed: ${message.why}`));
     } else if (message.is === 'log') {

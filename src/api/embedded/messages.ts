@@ -1,5 +1,6 @@
 /** What the application's side of a database and its server (`server/`) exchange. */
 import type { BigIntStats } from 'node:fs';
+import { latin1Bytes } from '../../common/base/bytes.ts';
 
 export interface ServerStart {
   readonly directory: string;
@@ -10,6 +11,9 @@ export interface ServerStart {
   readonly args: readonly string[];
   /** Empty unless the server runs on the application's thread. */
   readonly modules: readonly object[];
+  /** The names of the locks that the owner's process holds, and that all running processes do. */
+  readonly process: string;
+  readonly processes: readonly string[];
   /** False for a tool. An empty database would keep the application from restoring its backup. */
   readonly mayCreate: boolean;
   /**
@@ -29,6 +33,8 @@ export interface ThreadStart extends ServerStart {
 export type FromServer =
   | { readonly is: 'log'; readonly line: string }
   | { readonly is: 'ready' }
+  /** Another process has a session, which an orderly end would hand over. */
+  | { readonly is: 'shared' }
   /** The server continues, but refuses writes. */
   | { readonly is: 'problem'; readonly why: string }
   | { readonly is: 'warning'; readonly text: string };
@@ -42,6 +48,10 @@ export type Ending = Int32Array;
 
 /** The LIB-NAME by which a connection of `db.call` asks for the message of `server/farewell.ts`. */
 export const callsLibrary = 'starling-embedded';
+export const farewell = latin1Bytes('>1\r\n+stopped\r\n');
+
+/** Where the in-process transport serves carried sessions. */
+export const carriedPath = 'carried';
 
 const endingBytes = 16 * 1024;
 

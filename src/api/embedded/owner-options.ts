@@ -2,7 +2,8 @@
  * Gives every process the durability that it asked for, whichever process is the owner.
  *
  * (1) Each process holds a lock whose name states its `appendfsync`. A new owner starts with the
- *     strictest policy of the locks that are held, so no write precedes it.
+ *     strictest policy of the locks that are held, so no write precedes it. The locks also show
+ *     whose sessions are still needed (server/handover.ts).
  * (2) A process that finds a running owner raises that server's policy before `open` resolves.
  * (3) The owner records its options, so that a follower with the same ones need not ask a server
  *     that may be paused. A follower cannot open if it asked for a backup that the owner lacks.
@@ -26,6 +27,7 @@ import { lockDetail, takeLock } from './data-directory.ts';
 import { hashOf, type Versions, versionsOf, warnOfOtherVersion } from './modules.ts';
 import { readRecord, writeRecord } from './records.ts';
 import type { Candidate } from './roles.ts';
+import { removeHandover } from './sessions/handover-file.ts';
 import type { Settings } from './settings.ts';
 
 interface OwnerRecord {
@@ -35,6 +37,8 @@ interface OwnerRecord {
   readonly yields: boolean;
   /** True if the server has its own thread, and so replies while its application is blocked. */
   readonly threaded: boolean;
+  /** Absent in the previous release, which leaves a handover in place although it is outdated. */
+  readonly carriesSessions: boolean;
   /** Without passwords and tokens. */
   readonly directives: Readonly<Record<string, string>>;
   /** The names of the modules that were passed as objects. */
@@ -47,7 +51,7 @@ interface OwnerRecord {
 
 const recordName = 'owner.json';
 const policies = ['no', 'everysec', 'always'];
-const demandName = /^(everysec|always)-[0-9a-f]+\.lock$/;
+const demandName = /^(no|everysec|always)-[0-9a-f]+\.lock$/;
 const secretName = /pass|auth|token|secret|user/;
 /** A tool needs these to load the application's data, and to keep the files as it would. */
 const fileDirective =
@@ -75,10 +79,23 @@ export class Demand {
   }
 }
 
+/** Returns the names of the locks that other processes hold, and removes the rest; see (1). */
+export async function otherProcesses({ demand, directory }: Candidate): Promise<string[]> {
+  const held: string[] = [];
+  for (const name of readdirSync(join(directory.path, privateName))) {
+    if (!demandName.test(name) || name === demand.name) continue;
+    const lock = await takeLock(directory.path, name);
+    if (!(lock instanceof Failure)) lock.release();
+    else if (lock.code === lockedCode) held.push(name);
+  }
+  return held;
+}
+
 /** Returns the arguments of this process's server, and records them. */
-export async function ownerArguments(candidate: Candidate): Promise<readonly string[]> {
-  const { demand, directory, settings } = candidate;
+export function ownerArguments(candidate: Candidate, others: readonly string[]): readonly string[] {
+  const { directory, settings } = candidate;
   const { path } = directory;
+  if (recordOf(path)?.carriesSessions !== true) removeHandover(path);
   const directives: Record<string, string> = { ...settings.directives };
   if (settings.isTool) {
     for (const [name, arg] of Object.entries(recordOf(path)?.directives ?? {})) {
@@ -89,15 +106,10 @@ export async function ownerArguments(candidate: Candidate): Promise<readonly str
   }
   let { policy } = settings;
   let isAsked = false;
-  for (const name of readdirSync(join(path, privateName))) {
-    const wanted = demandName.exec(name)?.[1];
-    if (wanted === undefined || name === demand.name) continue;
-    const lock = await takeLock(path, name);
-    if (!(lock instanceof Failure)) lock.release();
-    else if (lock.code === lockedCode) {
-      if (isStricter(wanted, policy)) policy = wanted;
-      isAsked ||= wanted === 'always';
-    }
+  for (const name of others) {
+    const [wanted] = name.split('-');
+    if (isStricter(wanted, policy)) policy = wanted;
+    isAsked ||= wanted === 'always';
   }
   directives.appendfsync = directiveArgument('appendfsync', policy);
   if (isAsked) delete directives['no-appendfsync-on-rewrite'];
@@ -106,6 +118,7 @@ export async function ownerArguments(candidate: Candidate): Promise<readonly str
     release: starlingVersion,
     yields: settings.isTool,
     threaded: !settings.isInline,
+    carriesSessions: true,
     directives: Object.fromEntries(
       Object.entries(directives).filter(([name]) => !secretName.test(name)),
     ),

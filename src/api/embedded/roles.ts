@@ -30,6 +30,7 @@ import {
   agreeWithOwner,
   type Demand,
   isThreaded,
+  otherProcesses,
   ownerArguments,
   yields,
 } from './owner-options.ts';
@@ -145,9 +146,10 @@ async function own(candidate: Candidate, lock: Lock): Promise<Role> {
 
 /** If the server cannot start, rejects after it has exited. */
 async function runServer(candidate: Candidate, lock: Lock, release: () => void): Promise<Role> {
-  const { address, closing, directory, onExit, receive, settings } = candidate;
+  const { address, closing, demand, directory, onExit, receive, settings } = candidate;
   const { path } = directory;
-  const args = await ownerArguments(candidate);
+  const others = await otherProcesses(candidate);
+  const args = ownerArguments(candidate, others);
   closing.throwIfAborted();
   const start = {
     directory: path,
@@ -156,6 +158,8 @@ async function runServer(candidate: Candidate, lock: Lock, release: () => void):
     consoleAddress: socketAddress(path, 'console'),
     args,
     modules: settings.modules,
+    process: demand.name,
+    processes: [demand.name, ...others],
     mayCreate: !settings.isTool,
   };
   let isReady = false;

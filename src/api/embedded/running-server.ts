@@ -10,6 +10,7 @@ import { withoutNodeOptions } from '../../platforms/node/permissions.ts';
 import { backgroundTimer, setImmediate } from '../../platforms/node/timers.ts';
 import { InlineSocket } from './inline-socket.ts';
 import {
+  carriedPath,
   type FromServer,
   newEnding,
   readEnding,
@@ -29,6 +30,8 @@ export interface RunningServer {
   beforeExit?(): void;
   /** Connects without a socket, after `start`, if the server is on this thread. */
   connect?(start?: Promise<unknown>): InlineSocket;
+  /** Like `connect`, for a carried session. */
+  connectCarried?(): InlineSocket;
   /** Takes the handlers of new copies of the modules, if the server is on this thread. */
   replaceHandlers?(modules: ServerStart['modules']): void;
 }
@@ -116,6 +119,8 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
     replaceHandlers: (modules) => server.replaceHandlers(modules),
     connect: (when) =>
       keepContext(new InlineSocket(network, { path }, { after: backgroundTimer, start: when })),
+    connectCarried: () =>
+      keepContext(new InlineSocket(network, { path: carriedPath }, { after: backgroundTimer })),
   };
 }
 
@@ -131,7 +136,14 @@ function completeBackup(
   const unreadLines = new Int32Array(new SharedArrayBuffer(4));
   // It serves no client. The files have the effects of modules, but none of their commands.
   const args = start.args.filter((arg) => !/^--(?:restore-|(?:\w+-)?port |loadmodule )/i.test(arg));
-  const workerData: ThreadStart = { ...start, args, modules: [], ending, unreadLines };
+  const workerData: ThreadStart = {
+    ...start,
+    args,
+    modules: [],
+    processes: [],
+    ending,
+    unreadLines,
+  };
   const failed = attemptVoid(() => startThreadNow({ ...isolation(), workerData }).unref());
   if (failed !== undefined) return `backup error: no thread could be started: ${failed.message}`;
   Atomics.wait(ending, 0, 0, exitMsMax);

@@ -54,6 +54,10 @@ export class ScriptCache {
     return this.#scripts.size;
   }
 
+  get all(): Iterable<Script> {
+    return this.#scripts.values();
+  }
+
   find(sha: string): Script | undefined {
     return this.#scripts.get(asciiLower(sha));
   }

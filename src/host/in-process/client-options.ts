@@ -69,7 +69,7 @@ export interface RealRoute {
 
 interface PathRoute {
   /** Can replace a socket that is asked for as client libraries do, with only an options object. */
-  open(start: Promise<unknown>): InProcessSocket | undefined;
+  open(start: Promise<unknown>): object | undefined;
   /** Receives the real sockets. */
   watch(socket: Socket): Socket;
 }

@@ -145,6 +145,11 @@ export class Clients {
     return connection;
   }
 
+  /** Opens a session that an earlier server has handed over. `numberFrom` has kept its ID free. */
+  reopen(link: Connection, id: number): ClientConnection {
+    return this.#open(link, id);
+  }
+
   get adopted(): number {
     return this.#adopted;
   }

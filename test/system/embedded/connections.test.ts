@@ -85,9 +85,9 @@ testModes(
     const own = db.connection();
     await own.call('WATCH', 'n');
     await db.call('CLIENT', 'PAUSE', 600_000, 'WRITE');
-    const aborted = assert.rejects(own.transaction(commands('INCR n')), /aborted by a restart/);
+    const watched = own.transaction(commands('INCR n'));
     assert.deepEqual(await db.transaction(commands('GET n', 'INCR n')), [null, 1]);
-    await aborted;
+    assert.equal(await watched, null);
     assert.deepEqual(await own.transaction(commands('INCR n')), [2]);
   },
 );

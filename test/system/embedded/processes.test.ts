@@ -123,7 +123,7 @@ test(
         .connect();
       assert.match(await redis.info('server'), new RegExp(`process_id:${first.child.pid}\\r`));
       await redis.incr('count');
-      const reconnected = new Promise((done) => client.once('ready', done));
+      const reconnected = signal === 'SIGKILL' && new Promise((done) => client.once('ready', done));
       first.child.kill(signal);
       await Promise.all([new Promise<void>((done) => db.once('owner', done)), reconnected]);
       assert.equal(db.isOwner, true);
@@ -205,7 +205,7 @@ for (const inline of [false, true]) {
   });
 }
 
-test('a takeover aborts a transaction that has begun, and runs the calls after it', async (t) => {
+test('a takeover fails a transaction that depends on WATCH, and runs the calls after it', async (t) => {
   const directory = scratchDirectory(t);
   const code = `
     const db = await open(directory, { inline: true });
@@ -216,13 +216,15 @@ test('a takeover aborts a transaction that has begun, and runs the calls after i
   const db = await open(directory, { inline: true });
   const own = db.connection();
   await own.call('WATCH', 'a');
-  const begun = [['BLPOP', 'none', '0'], ['MULTI'], ['INCR', 'a'], ['EXEC']];
+  const begun = [['BLPOP', 'jobs', '0'], ['MULTI'], ['INCR', 'a'], ['EXEC']];
   const whole = [['MULTI'], ['INCR', 'b'], ['EXEC']];
   const results = [...begun, ...whole].map(([name, ...args]) =>
     own.call(name, ...args).catch(({ message }: Error) => message),
   );
+  await until(() => db.isOwner);
+  await db.call('RPUSH', 'jobs', 'job');
   assert.deepEqual(await Promise.all(results), [
-    ...begun.map(() => 'The transaction was aborted by a restart'),
+    ...[['jobs', 'job'], 'OK', 'QUEUED', null],
     ...['OK', 'QUEUED', [1]],
   ]);
   await db.close();

@@ -37,6 +37,8 @@ export class EmbeddedPlatform {
   isOver = false;
   /** Opens the Unix socket that the server believes to be open since its start. */
   openSocket: (done: Done<undefined>) => void = () => {};
+  /** Receives the connections of that socket. */
+  admit: (link: Connection) => void = (link) => link.destroy();
   readonly #resources: Resources | undefined;
   /** True while the server receives a request through the in-process transport. */
   #isDirect = false;
@@ -75,9 +77,14 @@ export class EmbeddedPlatform {
     this.platform = this.#resources.track({ ...own, clock });
   }
 
+  /** Closes the connection when the server stops. */
+  keep(link: Connection): void {
+    this.#resources?.keep(link);
+  }
+
   /** The requests of this connection are answered without an iteration of the event loop. */
   accept(link: Connection, accept: () => void): void {
-    this.#resources?.keep(link);
+    this.keep(link);
     accept();
     const { handler } = link;
     link.handler = {
@@ -133,7 +140,11 @@ export class EmbeddedPlatform {
         let listening: Listening | undefined;
         this.openSocket = (opened) => {
           const file = new SocketFile(unicodeText(at.path));
-          network.listen({ ...at, path: byteText(file.boundPath) }, accepted, (result) => {
+          const admit = (link: Connection): void => {
+            this.keep(link);
+            if (!this.isOver) this.admit(link);
+          };
+          network.listen({ ...at, path: byteText(file.boundPath) }, admit, (result) => {
             if (result instanceof Failure) opened(result);
             else if (this.isOver) result.close();
             else {

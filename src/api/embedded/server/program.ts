@@ -10,17 +10,24 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
 import { Failure } from '../../../common/platform/failure.ts';
-import type { Network } from '../../../common/platform/network.ts';
+import type { Connection, Network } from '../../../common/platform/network.ts';
 import type { RunQueue } from '../../../host/in-process/run-queue.ts';
 import { launch } from '../../../host/launch.ts';
 import { directiveArgument } from '../../../host/options/directives.ts';
 import { isInPlace } from '../../../platforms/node/locks/lock-directory.ts';
 import type { Server } from '../../../server/server.ts';
 import { start } from '../../../server/startup.ts';
-import { type FromServer, type ServerStart, type ThreadStart, writeEnding } from '../messages.ts';
+import {
+  carriedPath,
+  type FromServer,
+  type ServerStart,
+  type ThreadStart,
+  writeEnding,
+} from '../messages.ts';
 import { closeServer, finishBackup, syncNow } from './closing.ts';
 import { DataFiles } from './data-files.ts';
 import { sayFarewell } from './farewell.ts';
+import { Handover } from './handover.ts';
 import { EmbeddedPlatform } from './platform.ts';
 import { offerConsole } from './private-console.ts';
 
@@ -43,6 +50,7 @@ export class EmbeddedServer {
   readonly #platform: EmbeddedPlatform;
   #server: Server | undefined;
   #files: DataFiles | undefined;
+  #handover: Handover | undefined;
   #isReady = false;
   #failure: string | undefined;
   /** The number of changes that the backup had when `beforeExit` last finished it. */
@@ -97,17 +105,25 @@ export class EmbeddedServer {
 
   /** Also serves the in-process transport, until the server stops. */
   listenInProcess(network: Network): void {
-    network.listen(
-      { path: this.#start.address, backlog: 0 },
-      (link) => {
-        const server = this.#server;
-        if (server === undefined || this.#platform.isOver) link.destroy();
-        else this.#platform.accept(link, () => server.clients.accept(link));
-      },
-      (listening) => {
-        if (!(listening instanceof Failure)) this.#platform.atExit(() => listening.close());
-      },
+    const platform = this.#platform;
+    const listen = (path: string, accept: (link: Connection, server: Server) => void): void =>
+      network.listen(
+        { path, backlog: 0 },
+        (link) => {
+          if (this.#server === undefined || platform.isOver) link.destroy();
+          else accept(link, this.#server);
+        },
+        (listening) => {
+          if (!(listening instanceof Failure)) platform.atExit(() => listening.close());
+        },
+      );
+    listen(this.#start.address, (link, { clients }) =>
+      platform.accept(link, () => clients.accept(link)),
     );
+    listen(carriedPath, (link) => {
+      platform.keep(link);
+      this.#handover?.admit(link, (open) => platform.accept(link, open));
+    });
   }
 
   /** `copies` are in the order of the modules that the server was started with. */
@@ -165,6 +181,9 @@ export class EmbeddedServer {
 
   #prepare(server: Server): void {
     this.#server = server;
+    const handover = new Handover(server, this.#start, () => this.#events.post({ is: 'shared' }));
+    this.#handover = handover;
+    this.#platform.admit = (link) => handover.admit(link);
     server.aof.log.writer.isStrict = true;
     server.aof.log.writer.syncsInBackground = server.platform.host.sharing === 'heap';
     server.backups.isSole = true;
@@ -198,8 +217,11 @@ export class EmbeddedServer {
       this.close(true);
       return;
     }
+    this.#handover?.restore();
     this.#platform.openSocket((failed) => {
+      const stale = failed === undefined ? this.#handover?.commit() : undefined;
       if (failed !== undefined) this.#fail(`Failed opening Unix socket: bind: ${failed.message}`);
+      else if (stale !== undefined) this.#fail(`Failed removing the handover: ${stale.message}`);
       else {
         this.#platform.atExit(offerConsole(server, this.#start.consoleAddress));
         this.#isReady = true;
@@ -227,7 +249,8 @@ export class EmbeddedServer {
     if (problem !== undefined) this.#failure ??= `AOF error: ${problem}`;
     else if (code !== 0) this.#failure ??= 'it was closed while it was loading';
     else if (this.#isReady) this.#files?.record();
-    if (code === 0 && problem === undefined && this.#isReady) sayFarewell(this.#server as Server);
+    if (code === 0 && problem === undefined && this.#isReady)
+      sayFarewell(this.#server as Server, this.#handover as Handover);
     if (backups?.unsent !== undefined) this.#failure ??= `backup error: ${backups.unsent}`;
     const why = this.#failure === undefined ? undefined : unicodeText(this.#failure).trim();
     this.#platform.stop(() => this.#events.exited(why));

@@ -90,6 +90,11 @@ export class Freeing implements Deferral, CommitPolicy {
     session.gates &= ~gateBits.freeing;
   }
 
+  /** Ends all holds, because the server is about to exit and will free nothing more. */
+  releaseOutput(): void {
+    for (const { deletions } of this.#owners.values()) deletions.length = 0;
+  }
+
   holdFor(session: Session): Hold | undefined {
     const owner = this.#owners.get(session);
     return owner && new OffsetHold(0, () => -owner.deletions.length);

@@ -15,6 +15,7 @@ import {
   type BlockedRequest,
   ChangeWriter,
   hasSettings,
+  kinds,
   type Modes,
   type SessionState,
   type Settings,
@@ -128,6 +129,19 @@ export class SessionRecorder {
     const { queue } = transaction;
     while (this.#queued < queue.length) writer.queue(wordsOf(queue.at(this.#queued++)));
   }
+}
+
+/** Returns the changes that turn a new session into this one, except for a blocked command. */
+export function recordWhole(engine: SessionRecorderEngine, session: Session): Uint8Array {
+  const { subscriptions, transaction } = session;
+  writer.settings(settingsOf(session));
+  writer.modes(modesOf(engine, session));
+  for (let i = 0; transaction !== undefined && i < transaction.queue.length; i++)
+    writer.queue(wordsOf(transaction.queue.at(i)));
+  for (const kind of kinds) {
+    for (const name of subscriptions?.[kind].keys() ?? []) writer.subscription(kind, name, true);
+  }
+  return writer.take();
 }
 
 /**

@@ -1,5 +1,6 @@
 /**
- * A client's session as data, so that it can be re-created on another member.
+ * A client's session as data, so that it can be re-created on another member, or by the next owner
+ * of an embedded database.
  *
  * Where a session runs, a `SessionRecorder` encodes what changed in each turn. The changes travel
  * with the turn's replies. When those are released, the member that the client is connected to
@@ -96,7 +97,7 @@ export interface BlockedRequest {
 
 export const noChanges = new Uint8Array(0);
 const plainModes: Modes = { transaction: 'none', isWatching: false, isMonitor: false };
-const kinds: readonly SubscriptionKind[] = ['channels', 'patterns', 'shardChannels'];
+export const kinds: readonly SubscriptionKind[] = ['channels', 'patterns', 'shardChannels'];
 const tags = { settings: 0, modes: 1, subscription: 2, clear: 3, queue: 4, block: 5, unblock: 6 };
 const scratch = new FieldWriter();
 
