@@ -9,7 +9,7 @@
 import { keySlot } from '../../common/base/crc16.ts';
 import { Failure } from '../../common/platform/failure.ts';
 import { type RestorePlan, recoveryPointMs } from '../../server/services/backup/catalog.ts';
-import { skewMsMax } from '../../server/services/backup/change-buffer.ts';
+import { skewMsMax } from '../../server/services/backup/change-log/change-buffer.ts';
 import {
   type ChangeSearch,
   findChanges,

@@ -1,48 +1,38 @@
 /**
- * A server's backups. Decides whether this server makes them, and coordinates its snapshots with
- * its change log. The change log is uploaded in streams. A stream is a sequence of consecutively
- * numbered files from one server, and starts with a snapshot.
+ * A server's backups. Decides whether this server makes them, and coordinates its snapshots
+ * (snapshot-starter.ts) with its change log (change-log/).
  *
- * (1) Only one snapshot runs at a time, and none starts while the server writes another snapshot.
- * (2) A failure is reported in the log and in INFO, and has no other effect on the server.
- * (3) In a Raft group only the leader takes snapshots and starts streams. The followers buffer the
+ * (1) A failure is reported in the log and in INFO, and has no other effect on the server.
+ * (2) In a Raft group only the leader takes snapshots and starts streams. The followers buffer the
  *     recent changes, and upload those that a failed leader did not.
- * (4) A sole server has no other to complete its backup. It uploads no change that a restore could
+ * (3) A sole server has no other to complete its backup. It uploads no change that a restore could
  *     not reach, ends each run at a mark, and continues from there in its next run.
- * (5) A primary uploads only while it is the directory's writer (writer/lease.ts).
+ * (4) A primary uploads only while it is the directory's writer (writer/lease.ts).
  */
 
 import { Failure } from '../../../common/platform/failure.ts';
-import { timeMark } from '../../../database/engine/feed.ts';
-import { skewMsMax } from './change-buffer.ts';
-import { ChangeSender } from './change-sender.ts';
-import { Continuity } from './continuity.ts';
+import { ChangeLog } from './change-log/change-log.ts';
+import type { ChangeSender } from './change-log/change-sender.ts';
+import { findLogEnd } from './change-log/resumption.ts';
+import type { StreamTime } from './change-log/stream-time.ts';
 import { destinationDirectives, openTarget, recipientError } from './destination.ts';
+import { FinalUpload } from './final-upload.ts';
 import { GroupSettings } from './group-settings.ts';
 import { type BackupActivity, BackupHealth, type BackupRole } from './health.ts';
 import { lookUpHistory } from './history/lookup.ts';
 import { Provenance } from './history/provenance.ts';
 import { type AdmissionSteps, appliesStream, type BackupHost } from './host.ts';
-import { ListingSchedule } from './listing-schedule.ts';
-import { isMark } from './names.ts';
-import { findLogEnd } from './resumption.ts';
-import { limitUpload } from './shutdown-waits.ts';
+import { backupReplicas, hasBackupReplica, isAlone } from './peers.ts';
+import { SnapshotStarter } from './snapshot-starter.ts';
 import { Snapshotter } from './snapshotter.ts';
-import { isDirectory } from './stores.ts';
-import { StreamTime } from './stream-time.ts';
 import { sharedDirectory, type Target } from './target.ts';
 import { Admission } from './writer/admission.ts';
 import type { Lease, Uploader } from './writer/lease.ts';
 
-/** A listing older than this is refreshed before a backup, in case another server has made one. */
-const freshUsMax = 2_000_000;
-/** After this long without a tick between other snapshots, a backup starts right after one. */
-const blockedUsMax = 60_000_000;
-
 export class Backups implements BackupActivity, Uploader {
   /** Undefined while backups are off. */
   health: BackupHealth | undefined;
-  /** See (4). It has no effect while the server is a replica, or has one that makes backups. */
+  /** See (3). It has no effect while the server is a replica, or has one that makes backups. */
   isSole = false;
   /** True if the stored change log was made with the current settings. */
   mayResume = false;
@@ -55,40 +45,36 @@ export class Backups implements BackupActivity, Uploader {
   readonly provenance: Provenance;
   readonly runTokens = new Set<string>();
   readonly #server: BackupHost;
-  readonly #continuity: Continuity;
-  readonly #listings: ListingSchedule;
+  readonly #changeLog: ChangeLog;
+  readonly #starter: SnapshotStarter;
   #target: Target | undefined;
-  #sender: ChangeSender | undefined;
-  /** The stream that was handed over last. It may still be uploading. */
-  #formerSender: ChangeSender | undefined;
   /** Undefined outside Raft mode. */
   #settings: GroupSettings | undefined;
-  #isListing = false;
-  #awaitsIdle = false;
-  #unblockedUs = 0;
-  /** The server's `dirty` counter at the previous tick. */
-  #dirty = 0;
   /** The server's count of changes when `flush` last ended a change file. */
   #flushedChanges: number | undefined;
 
   constructor(server: BackupHost) {
     this.#server = server;
-    this.time = new StreamTime(server);
+    this.#changeLog = new ChangeLog(server, this);
+    this.time = this.#changeLog.time;
     this.provenance = new Provenance(server);
-    this.#continuity = new Continuity(server, this.time, (mark) => this.#cut(mark));
-    this.#listings = new ListingSchedule(server);
+    this.#starter = new SnapshotStarter(server, this, this.#changeLog);
     this.snapshotter = new Snapshotter(server, {
       target: () => this.#target,
       stored: (stream) => {
-        if (this.#sender?.id === stream) this.#sender.hasBase = true;
+        if (this.#changeLog.sender?.id === stream) this.#changeLog.sender.hasBase = true;
       },
       notStored: () => {
         // Changes are useless without a preceding snapshot.
-        if (this.#sender?.hasBase === false) this.#endStream();
+        if (this.#changeLog.sender?.hasBase === false) this.#changeLog.endStream();
       },
     });
     server.config.onApply(['backup-recipients'], () => recipientError(server));
     server.config.watch(destinationDirectives, () => this.#openDestination());
+  }
+
+  get target(): Target | undefined {
+    return this.#target;
   }
 
   /** The start time of the last complete backup, or undefined if there is none. */
@@ -102,11 +88,11 @@ export class Backups implements BackupActivity, Uploader {
 
   /** The memory used by buffered recent changes. */
   get bufferedBytes(): number {
-    return this.#continuity.bufferedBytes;
+    return this.#changeLog.continuity.bufferedBytes;
   }
 
   get sender(): ChangeSender | undefined {
-    return this.#sender;
+    return this.#changeLog.sender;
   }
 
   get lease(): Lease | undefined {
@@ -128,9 +114,11 @@ export class Backups implements BackupActivity, Uploader {
   get role(): BackupRole {
     const { config, engine } = this.#server;
     if (this.#isFollower || this.lease?.problem !== undefined) return 'standby';
-    if (this.#sender?.hasBase === true) return 'active';
-    if (config.enumeration('backup-by') === 'replica' && this.#hasBackupReplica) return 'delegated';
-    const waits = config.integer('backup-changes-every') > 0 && this.#sender === undefined;
+    if (this.#changeLog.sender?.hasBase === true) return 'active';
+    if (config.enumeration('backup-by') === 'replica' && hasBackupReplica(this.#server))
+      return 'delegated';
+    const waits =
+      config.integer('backup-changes-every') > 0 && this.#changeLog.sender === undefined;
     return waits && this.#target?.isCovered(engine.keyspace.nowMs) ? 'standby' : 'active';
   }
 
@@ -141,29 +129,19 @@ export class Backups implements BackupActivity, Uploader {
   get isUnassigned(): boolean {
     const { cluster, engine, shard } = this.#server;
     if (shard !== undefined) return shard.backup.isOutside;
-    if (cluster === undefined || this.lastMs !== undefined || this.#sender !== undefined)
+    if (cluster === undefined || this.lastMs !== undefined || this.#changeLog.sender !== undefined)
       return false;
     const { myself } = cluster.cluster;
     if ((myself.primary ?? myself).slots.size > 0) return false;
     return engine.keyspace.databases.every(({ size }) => size === 0);
   }
 
-  /** True if no other server can complete the backup. */
-  get #isAlone(): boolean {
-    const { isRaftMember } = this.#server.replication;
-    return !isRaftMember && !appliesStream(this.#server) && !this.hasBackupReplicas;
-  }
-
-  get #actsAlone(): boolean {
-    return this.isSole && this.#isAlone;
+  get actsAlone(): boolean {
+    return this.isSole && isAlone(this.#server);
   }
 
   get hasBackupReplicas(): boolean {
-    return this.#backupReplicas > 0;
-  }
-
-  get #isContinuous(): boolean {
-    return this.#server.config.integer('backup-changes-every') > 0;
+    return backupReplicas(this.#server) > 0;
   }
 
   /** True if only a snapshot by this server can bring its writes into the backup. */
@@ -174,9 +152,9 @@ export class Backups implements BackupActivity, Uploader {
     if (lease === undefined || (!lease.mayUpload && lease.phase !== 'opening')) return false;
     if (snapshotter.schedule === undefined || this.role !== 'active' || this.isUnassigned)
       return false;
-    if (this.#isContinuous) {
+    if (this.#changeLog.isOn) {
       // The peers of a replica or a Raft member upload the changes.
-      if (this.#sender?.hasBase === true || replication.isReplica || engine.mode.isRaft)
+      if (this.#changeLog.sender?.hasBase === true || replication.isReplica || engine.mode.isRaft)
         return false;
     } else if (this.#requestRefusal() !== undefined) return false;
     else if (snapshotter.storedChanges !== undefined) return snapshotter.storedChanges !== changes;
@@ -186,14 +164,14 @@ export class Backups implements BackupActivity, Uploader {
 
   /** Makes the server start whatever the backup needs to become current, without any backoff. */
   hurry(): void {
-    if (this.#actsAlone) this.#target?.takeOver();
+    if (this.actsAlone) this.#target?.takeOver();
     this.snapshotter.forgetFailures();
-    this.#sender?.hurry();
+    this.#changeLog.sender?.hurry();
     this.#requestMissingSnapshot();
   }
 
   #requestMissingSnapshot(): void {
-    if (!this.#isContinuous && this.lacksSnapshot && !this.snapshotter.isRunning)
+    if (!this.#changeLog.isOn && this.lacksSnapshot && !this.snapshotter.isRunning)
       this.requestSnapshot();
   }
 
@@ -203,17 +181,20 @@ export class Backups implements BackupActivity, Uploader {
   get isCurrent(): boolean {
     const { isPruning, isRunning, requestStatus, schedule } = this.snapshotter;
     const { lease } = this;
-    if (!this.#actsAlone || lease === undefined) return true;
+    if (!this.actsAlone || lease === undefined) return true;
     if (!lease.mayUpload) return lease.phase !== 'opening';
     if (this.#isBusy || isRunning || isPruning || this.#target?.listedUs === undefined)
       return false;
     if (schedule === undefined) return true;
-    return requestStatus !== 'pending' && (!this.#isContinuous || this.#sender?.hasBase === true);
+    return (
+      requestStatus !== 'pending' &&
+      (!this.#changeLog.isOn || this.#changeLog.sender?.hasBase === true)
+    );
   }
 
   get readiness(): Uploader['readiness'] {
-    const isReady = this.#isContinuous
-      ? this.#sender?.hasBase === true
+    const isReady = this.#changeLog.isOn
+      ? this.#changeLog.sender?.hasBase === true
       : !this.snapshotter.isRunning;
     if (isReady && !this.#server.engine.isLoading) return 'ready';
     return this.snapshotter.error === undefined ? 'busy' : 'failing';
@@ -221,24 +202,24 @@ export class Backups implements BackupActivity, Uploader {
 
   flush(): boolean {
     const { engine } = this.#server;
-    const sender = this.#sender;
+    const sender = this.#changeLog.sender;
     if (engine.isLoading) return false;
     if (this.#flushedChanges !== engine.stats.changes) {
       this.hurry();
       // A snapshot that is still being uploaded must not be later than the last change file.
       if (sender?.hasBase === true) {
-        this.#continuity.mark();
+        this.#changeLog.continuity.mark();
         sender.cut();
       }
       this.#flushedChanges = engine.stats.changes;
     }
     this.#requestMissingSnapshot();
-    return this.#isComplete;
+    return this.isComplete;
   }
 
   /** True if the destination has every write, and no upload can still add one. */
-  get #isComplete(): boolean {
-    const sender = this.#sender;
+  get isComplete(): boolean {
+    const sender = this.#changeLog.sender;
     if (sender?.hasBase === true) return sender.unsentBytes === 0 && sender.queuedMs === undefined;
     return !this.lacksSnapshot && !this.snapshotter.isRunning;
   }
@@ -252,6 +233,10 @@ export class Backups implements BackupActivity, Uploader {
     return this.#server.replication.role.is === 'follower';
   }
 
+  get mayTakeSnapshot(): boolean {
+    return !this.#isFollower && this.#settings?.isStored !== false;
+  }
+
   /** Schedules a snapshot that starts after this call, or returns why that is not possible. */
   requestSnapshot(): string | undefined {
     const refusal = this.#requestRefusal();
@@ -262,7 +247,8 @@ export class Backups implements BackupActivity, Uploader {
   #requestRefusal(): string | undefined {
     const { link } = this.#server.replication;
     if (!this.isOn) return 'Backups are not enabled: backup-to is not set';
-    if (this.settingsError !== undefined && this.#sender === undefined) return this.settingsError;
+    if (this.settingsError !== undefined && this.#changeLog.sender === undefined)
+      return this.settingsError;
     if (link !== undefined && link.state !== 'connected') {
       return 'The replica has no link to its primary, so its data may be out of date';
     }
@@ -279,11 +265,11 @@ export class Backups implements BackupActivity, Uploader {
     const wasOn = this.isOn;
     replication.stream.isStamped = false;
     // The old destination still gets the changes up to now.
-    if (this.#sender?.hasBase === true) this.#sender.endComplete();
-    else this.#sender?.end();
-    this.#sender = undefined;
+    if (this.#changeLog.sender?.hasBase === true) this.#changeLog.sender.endComplete();
+    else this.#changeLog.sender?.end();
+    this.#changeLog.sender = undefined;
     this.#settings = undefined;
-    this.#continuity.end();
+    this.#changeLog.continuity.end();
     this.#target?.lease.close();
     this.#target = openTarget(this.#server, this);
     this.health = this.#target && new BackupHealth(this.#server, this, this.#target);
@@ -303,7 +289,7 @@ export class Backups implements BackupActivity, Uploader {
     if (engine.isLoading || !replication.hasData) return;
     this.provenance.tick(this.isOn);
     if (this.#target === undefined) {
-      if (replication.isRaftMember) this.#markForReplicas();
+      if (replication.isRaftMember) this.#changeLog.markForReplicas();
       return;
     }
     // The directory is named after the shard or the Raft group, which this server may have joined.
@@ -316,7 +302,7 @@ export class Backups implements BackupActivity, Uploader {
       this.#upload(this.#target);
   }
 
-  /** See (5). */
+  /** See (4). */
   #isWriter(target: Target): boolean {
     const { audit, lease } = target;
     // A server with nothing to store must not leave a directory behind.
@@ -329,12 +315,12 @@ export class Backups implements BackupActivity, Uploader {
     if (audit.isDamaged && this.snapshotter.mayRetry && !this.snapshotter.isRunning)
       this.requestSnapshot();
     if (lease.problem !== undefined && !lease.mayUpload) {
-      this.#endStream();
-      this.#continuity.end();
-    } else if (lease.phase === 'opening' && !this.mayResume && this.#isContinuous) {
+      this.#changeLog.endStream();
+      this.#changeLog.continuity.end();
+    } else if (lease.phase === 'opening' && !this.mayResume && this.#changeLog.isOn) {
       // A replica's change log goes on meanwhile.
       this.#server.replication.stream.isStamped = true;
-      this.#continuity.tick(target, this.#takeChanged());
+      this.#changeLog.continuity.tick(target, this.#changeLog.takeChanged());
     }
     return lease.mayUpload;
   }
@@ -344,67 +330,63 @@ export class Backups implements BackupActivity, Uploader {
     this.#storeSettings(target);
     const everySeconds = config.integer('backup-changes-every');
     if (this.#resumes(target)) return;
-    const hasChanged = this.#takeChanged();
-    if (this.#isFollower) this.#handOverStream(target);
+    const hasChanged = this.#changeLog.takeChanged();
+    if (this.#isFollower) this.#changeLog.handOverStream(target);
     this.time.tick(hasChanged);
     replication.stream.isStamped = everySeconds > 0;
-    this.#listings.noteRoles(this.#backupReplicas);
-    if (everySeconds > 0) this.#continuity.tick(target, hasChanged, this.#sender?.queuedMs);
-    else this.#continuity.end();
-    if (config.enumeration('backup-by') === 'replica' && this.#hasBackupReplica) {
-      if (this.#sender === undefined) {
-        if (everySeconds > 0 && !this.#isBusy && this.#isListDue(target)) this.#list(target);
+    this.#starter.listings.noteRoles(backupReplicas(this.#server));
+    if (everySeconds > 0)
+      this.#changeLog.continuity.tick(target, hasChanged, this.#changeLog.sender?.queuedMs);
+    else this.#changeLog.continuity.end();
+    if (config.enumeration('backup-by') === 'replica' && hasBackupReplica(this.#server)) {
+      if (this.#changeLog.sender === undefined) {
+        if (everySeconds > 0 && !this.#isBusy && this.#starter.isListDue(target))
+          this.#starter.list(target);
         return;
       }
       // This server should leave the backups to its replica, but is already uploading. It started
       // to upload as a replica, or before it had such a replica. It continues until another server
       // takes over, even if its first snapshot is not stored yet: the replica may already stand by.
-      target.handOver(this.#sender.id);
+      target.handOver(this.#changeLog.sender.id);
     }
     if (hasChanged) target.changed(engine.keyspace.nowMs);
-    this.#followLink(target);
-    this.#sender?.tick(everySeconds * 1_000_000);
-    if (this.#sender?.broken !== undefined) this.#abandonStream(target, this.#sender);
-    if (everySeconds === 0) this.#endStream();
-    if (this.#sender !== undefined) target.uploadSlots(this.#sender.id);
+    this.#changeLog.followLink(target);
+    this.#changeLog.sender?.tick(everySeconds * 1_000_000);
+    if (this.#changeLog.sender?.broken !== undefined)
+      this.#changeLog.abandonStream(target, this.#changeLog.sender);
+    if (everySeconds === 0) this.#changeLog.endStream();
+    if (this.#changeLog.sender !== undefined) target.uploadSlots(this.#changeLog.sender.id);
     if (this.#isBusy || this.snapshotter.isRunning) return;
     if (this.isUnassigned && this.snapshotter.request !== 'waiting') return;
     // A replica that connects to this server's primary finds the history by its replication ID.
-    const isUnrecorded = this.#sender !== undefined && !target.history.isEntered;
-    if (isUnrecorded && this.snapshotter.mayRetry) this.#enter(target);
-    else if (target.listedUs !== undefined) this.#snapshotIfDue(target, everySeconds > 0);
-    else if (this.snapshotter.mayRetry) this.#list(target);
+    const isUnrecorded = this.#changeLog.sender !== undefined && !target.history.isEntered;
+    if (isUnrecorded && this.snapshotter.mayRetry) this.#starter.enter(target);
+    else if (target.listedUs !== undefined) this.#starter.startIfDue(target, everySeconds > 0);
+    else if (this.snapshotter.mayRetry) this.#starter.list(target);
   }
 
-  /** Returns true while the store is searched for the end of the change log; see (4). */
+  /** Returns true while the store is searched for the end of the change log; see (3). */
   #resumes(target: Target): boolean {
-    if (!this.mayResume || this.#isListing) return this.mayResume;
-    const markMs = this.#continuity.fromMs;
-    this.mayResume = this.#actsAlone && markMs !== undefined;
+    if (!this.mayResume || this.#starter.isListing) return this.mayResume;
+    const markMs = this.#changeLog.continuity.fromMs;
+    this.mayResume = this.actsAlone && markMs !== undefined;
     if (!this.mayResume || markMs === undefined) return false;
-    this.#isListing = true;
+    this.#starter.isListing = true;
     findLogEnd(target, markMs, (end) =>
       this.#server.event(() => {
-        this.#isListing = false;
+        this.#starter.isListing = false;
         this.mayResume = false;
         if (end === undefined || target !== this.#target || end.last.atMs > this.time.nowMs) return;
         const { atMs, mark, number, stream } = end.last;
-        const pieces = this.#continuity.takeAfter(mark);
+        const pieces = this.#changeLog.continuity.takeAfter(mark);
         if (pieces === undefined) return;
         target.takeOver();
         target.learn(end.stored);
-        this.#sender = this.#newSender(target, stream);
-        this.#sender.resume({ atMs, number }, pieces);
+        this.#changeLog.begin(target, stream).resume({ atMs, number }, pieces);
         this.#server.log.write('notice', 'Backup of changes continued from the previous run');
       }),
     );
     return true;
-  }
-
-  #newSender({ directory, store }: Target, id: string): ChangeSender {
-    const { time } = this;
-    const awaitsBase = this.#isAlone;
-    return new ChangeSender({ server: this.#server, time, store, directory, id, awaitsBase });
   }
 
   /** Returns false while the history of the data is unknown. It may replace the target. */
@@ -415,12 +397,13 @@ export class Backups implements BackupActivity, Uploader {
       return true;
     }
     // The changes before RAFT RECOVER belong to the former history.
-    if (this.#server.replication.isRaftMember) this.#continuity.uploadBuffer(target);
-    this.#endStream();
-    this.#markForReplicas();
+    if (this.#server.replication.isRaftMember) this.#changeLog.continuity.uploadBuffer(target);
+    this.#changeLog.endStream();
+    this.#changeLog.markForReplicas();
     const { epoch, question } = provenance;
-    if (question === undefined || this.#isListing || !this.snapshotter.mayRetry) return false;
-    const ended = this.#beginListing(target);
+    if (question === undefined || this.#starter.isListing || !this.snapshotter.mayRetry)
+      return false;
+    const ended = this.#starter.beginListing(target);
     lookUpHistory(this.#server, { question, target }, (origin) => {
       ended(origin instanceof Failure ? origin : undefined);
       if (origin instanceof Failure || target !== this.#target) return;
@@ -450,7 +433,7 @@ export class Backups implements BackupActivity, Uploader {
           (failed) => failed && log.write('warning', `Backup failed: ${failed.message}`),
         );
       // The latest changes may be those of the new history.
-      this.#endStream();
+      this.#changeLog.endStream();
       this.#openDestination();
     }
     this.#target?.history.join(origin);
@@ -464,27 +447,8 @@ export class Backups implements BackupActivity, Uploader {
     this.#settings.tick(group, tag);
   }
 
-  /** Returns true if the data has changed since the last call. */
-  #takeChanged(): boolean {
-    const before = this.#dirty;
-    this.#dirty = this.#server.engine.stats.dirty;
-    return this.#dirty > before;
-  }
-
-  /**
-   * Writes marks although this group makes no backups itself. With them, a replica that does can
-   * continue its change log after it has reconnected to another member.
-   */
-  #markForReplicas(): void {
-    const { config, replication } = this.#server;
-    const isWanted = this.isOn || this.hasBackupReplicas || config.isGiven('backup-changes-every');
-    const everySeconds = isWanted ? config.integer('backup-changes-every') : 0;
-    replication.stream.isStamped = everySeconds > 0;
-    if (everySeconds > 0) this.#continuity.markIfDue(everySeconds, this.#takeChanged());
-  }
-
   get #isBusy(): boolean {
-    return this.#isListing || this.snapshotter.isVerifying;
+    return this.#starter.isListing || this.snapshotter.isVerifying;
   }
 
   /**
@@ -493,254 +457,32 @@ export class Backups implements BackupActivity, Uploader {
    */
   cutAt(mark: string): void {
     // The marks of a server that a Raft group replicates from do not reach the followers.
-    if (this.#server.replication.role.is !== 'leader') this.#cut(mark);
-  }
-
-  #cut(mark: string): void {
-    if (!isMark(mark) || !this.isOn || this.#server.config.integer('backup-changes-every') === 0)
-      return;
-    this.#sender?.cutAt(mark);
-    this.#continuity.cutAt(mark);
-    // The part after the mark may be uploaded from the AOF, and must select its database itself.
-    if (this.isSole) this.#server.aof.log.stream.forgetDatabase();
+    if (this.#server.replication.role.is !== 'leader') this.#changeLog.cut(mark);
   }
 
   /** Recovers recent changes after the server has started from its AOF. */
   recall(): void {
     // The changes of an earlier run belong to that run's history.
-    if (this.isOn && this.#isContinuous && this.provenance.mayContinue) this.#continuity.recall();
+    if (this.isOn && this.#changeLog.isOn && this.provenance.mayContinue)
+      this.#changeLog.continuity.recall();
     this.#joinHistory(false);
   }
-
-  /**
-   * Pauses the change stream while this replica is disconnected from its primary, and starts a new
-   * stream on reconnection. If the old stream continued, changes made during the disconnection
-   * would be timestamped when they arrive, which is later than they were made.
-   */
-  #followLink(target: Target): void {
-    const { isReplica, link } = this.#server.replication;
-    if (this.#sender === undefined || (this.time.hasMark && !this.#sender.isPaused)) return;
-    if (isReplica && link?.state !== 'connected') this.#sender.pause();
-    else if (!isReplica) this.#sender.isPaused = false;
-    else if (this.#sender.isPaused) {
-      this.#server.log.write('notice', 'Backup of changes restarted: the primary was unreachable');
-      this.#handOverStream(target);
-    }
-  }
-
-  /** True on a primary that has a replica which can make the backups in its place. */
-  get #hasBackupReplica(): boolean {
-    // A replica does not know which of a shard's keys are hidden.
-    if (this.#server.shard?.backup.cluster !== undefined) return false;
-    return !appliesStream(this.#server) && this.#backupReplicas > 0;
-  }
-
-  /** The number of replicas that make backups. */
-  get #backupReplicas(): number {
-    let count = 0;
-    for (const { isLoaded, preferences } of this.#server.replication.replicas.all()) {
-      if (isLoaded && preferences.makesBackups) count++;
-    }
-    return count;
-  }
-
-  #snapshotIfDue(target: Target, isContinuous: boolean): void {
-    const { engine, log, replication, saving, shard, snapshots } = this.#server;
-    const { nowMs } = engine.keyspace;
-    // A replica that has just started may still be empty, and must not back up that state.
-    if (replication.isReplica && replication.link?.state !== 'connected') return;
-    const isBlocked = snapshots.running !== undefined;
-    if (!isBlocked) this.#unblockedUs = engine.monotonicUs();
-    const isExporting = shard !== undefined && snapshots.running === 'slots';
-    const isStarved =
-      snapshots.running === 'raft' && engine.monotonicUs() - this.#unblockedUs > blockedUsMax;
-    if (saving.isRunning || (isBlocked && !isExporting && !isStarved)) return;
-    // Writes are paused, for example before a shutdown.
-    const isAwaited = this.isAwaited || target.lease.phase === 'yielding';
-    if (engine.pause.isActive(nowMs) && !(isAwaited && this.lacksSnapshot)) return;
-    if (isContinuous && this.#isListDue(target)) {
-      this.#list(target);
-      return;
-    }
-    if (this.#isFollower || replication.groupSource?.isPartial === true) return;
-    if (this.#settings?.isStored === false) return;
-    if (isContinuous && target.isCovered(nowMs, this.#sender?.id)) {
-      if (this.#sender !== undefined) {
-        log.write('notice', 'Another server uploads the change log for this data set');
-      }
-      this.#handOverStream(target);
-      return;
-    }
-    // This server asked for a successor, but none took over and no replica makes backups now. End
-    // the stream that was offered for handover, so that a new stream starts.
-    if (
-      this.#sender !== undefined &&
-      target.isHandedOver(this.#sender.id) &&
-      !this.#hasBackupReplica
-    ) {
-      this.#handOverStream(target);
-    }
-    const needsStream = isContinuous && this.#sender === undefined;
-    // Without a change log, the snapshots from before and after a move do not fit together.
-    const hasMoved = !isContinuous && shard?.backup.isOutdated === true && !shard.backup.isMoving;
-    if (!this.snapshotter.isDue(target, this.time.snapshotMs, needsStream || hasMoved)) return;
-    if (!target.history.isEntered) this.#enter(target);
-    else if (engine.monotonicUs() - (target.listedUs ?? 0) > freshUsMax) this.#list(target);
-    else if (isBlocked) this.#tickWhenIdle();
-    else this.#startSnapshot(target, isContinuous);
-  }
-
-  /** If one snapshot follows another, a tick would rarely fall between two. */
-  #tickWhenIdle(): void {
-    const server = this.#server;
-    if (this.#awaitsIdle) return;
-    this.#awaitsIdle = true;
-    server.snapshots.whenIdle(() => {
-      this.#awaitsIdle = false;
-      server.platform.clock.soon(() => server.event(() => this.tick()));
-    });
-  }
-
-  #isListDue(target: Target): boolean {
-    if (target.listedUs === undefined) return this.snapshotter.mayRetry;
-    return this.#listings.isDue(target, this.#sender?.id, this.#continuity.wasMissing);
-  }
-
-  /** Lists the stored files of this server and of others that share its directory. */
-  #list(target: Target): void {
-    const wantedMs = this.#continuity.fromMs ?? Number.POSITIVE_INFINITY;
-    const listed = this.#beginListing(target);
-    this.snapshotter.staging.measure(() =>
-      target.list(wantedMs - skewMsMax, this.#sender?.id, listed),
-    );
-  }
-
-  #enter(target: Target): void {
-    target.history.enter(this.#beginListing(target));
-  }
-
-  /** Begins a step that precedes a snapshot, and returns the function that ends it. */
-  #beginListing(target: Target): (failed: Failure | undefined) => void {
-    this.#isListing = true;
-    this.snapshotter.isStopping = false;
-    return (failed) =>
-      this.#server.event(() => {
-        this.#isListing = false;
-        if (failed === undefined || target !== this.#target || this.snapshotter.isStopping) return;
-        if (this.snapshotter.request === 'waiting') this.snapshotter.request = 'err';
-        this.snapshotter.fail(failed.message);
-      });
-  }
-
-  #startSnapshot(target: Target, isContinuous: boolean): void {
-    const { time } = this;
-    const server = this.#server;
-    // A leader that has been replaced without knowing it cannot commit this entry, so it does not
-    // store old data under the current time.
-    if (server.replication.isRaftMember) server.replication.annotate([`${timeMark}${time.nowMs}`]);
-    // Start the change log in the same event as the snapshot, so that no change is missed.
-    if (isContinuous) this.#sender ??= this.#newSender(target, target.newStream());
-    this.snapshotter.start(target, {
-      atMs: time.snapshotMs,
-      stream: this.#sender?.id ?? target.idleStream,
-      number: this.#sender?.cut() ?? 0,
-      isBase: this.#sender?.hasBase === false,
-    });
-  }
-
-  // Ending the change stream.
 
   /**
    * Ends the change stream because the data set changes in a way that the stream does not record,
    * for example through DEBUG RELOAD.
    */
   interrupt(why: string): void {
-    if (this.#target !== undefined) this.#continuity.uploadBuffer(this.#target);
-    if (this.#target !== undefined && this.#sender !== undefined) {
+    if (this.#target !== undefined) this.#changeLog.continuity.uploadBuffer(this.#target);
+    if (this.#target !== undefined && this.#changeLog.sender !== undefined) {
       this.#server.log.write('warning', `Backup of changes restarted: ${why}`);
-      this.#handOverStream(this.#target);
+      this.#changeLog.handOverStream(this.#target);
     }
     this.time.forgetMark();
   }
 
-  /** Abandons a broken stream and its unsent changes. */
-  #abandonStream(target: Target, { broken, id, isOverfull }: ChangeSender): void {
-    if (isOverfull) this.health?.changesDropped();
-    // If the destination stays too slow, the buffers of successive streams would accumulate.
-    if (isOverfull && this.#continuity.isUploadingBuffer) this.#continuity.end();
-    else this.#continuity.uploadBuffer(target);
-    this.#server.log.write('warning', `Backup of changes restarted: ${broken}`);
-    target.handOver(id);
-    this.#endStream();
-  }
-
-  /** Ends the stream and stores a handover file, so that another server can take over at once. */
-  #handOverStream(target: Target): void {
-    if (this.#sender === undefined) return;
-    target.handOver(this.#sender.id);
-    this.#sender.endComplete();
-    if (this.#sender.hasBase) this.#formerSender = this.#sender;
-    this.#sender = undefined;
-  }
-
-  #endStream(): void {
-    this.#sender?.end();
-    this.#sender = undefined;
-  }
-
   /** Called at shutdown when writes have stopped. Uploads remaining changes, then calls `done`. */
   finish(done: () => void, earlierMs = 0): void {
-    const { platform, snapshots } = this.#server;
-    if (snapshots.running === 'backup') snapshots.cancel();
-    let isOver = false;
-    const end = (): void => {
-      if (isOver) return;
-      isOver = true;
-      if (this.#actsAlone) this.unsent = this.#sender?.whyIncomplete;
-      cancelLimit();
-      this.#server.event(() => this.#stop(done));
-    };
-    const silenceMs = (): number => this.probeSilenceMs();
-    const cancelLimit = limitUpload(platform.clock, { earlierMs, silenceMs }, end);
-    const { lease } = this;
-    const uploaded = (): void => {
-      if (!isOver && lease?.mayUpload === true && this.#isComplete) lease.stop(end);
-      else end();
-    };
-    const uploadRest = (): void => (isOver ? undefined : this.#uploadRest(uploaded));
-    // A Raft leader gives up its role just before it shuts down.
-    if (lease?.mayUpload !== true) end();
-    else if (this.#formerSender?.finish(() => this.#server.event(uploadRest)) !== true)
-      uploadRest();
-  }
-
-  #uploadRest(done: () => void): void {
-    const target = this.#target;
-    const later = (): void => this.#server.event(done);
-    const uploadBuffer = (): void => {
-      if (!(target && this.#isContinuous && this.#continuity.finish(target, later))) done();
-    };
-    const hasBase = this.#sender?.hasBase === true;
-    // A file without a snapshot before it would leave a gap, even if it has no changes.
-    if (this.#isAlone && !hasBase) {
-      this.#endStream();
-      if (this.provenance.mayContinue && !this.isSole) uploadBuffer();
-      else done();
-    } else if (this.#actsAlone || (this.#isAlone && this.provenance.tokens !== undefined)) {
-      this.#continuity.mark();
-      if (this.#sender?.finish(later) !== true) done();
-    } else if (this.#sender?.finish(() => this.#server.event(uploadBuffer)) !== true)
-      uploadBuffer();
-  }
-
-  /** Leaves neither a local copy nor a helper process behind. */
-  #stop(done: () => void): void {
-    const { config, platform } = this.#server;
-    const { snapshotter } = this;
-    snapshotter.isStopping = true;
-    snapshotter.staging.release();
-    const usesMount = [config.text('backup-to'), config.text('restore-from')].some(isDirectory);
-    if (!usesMount || platform.mount?.reset === undefined) done();
-    else platform.mount.reset(() => this.#server.event(done));
+    new FinalUpload(this.#server, this, this.#changeLog).run(done, earlierMs);
   }
 }

@@ -12,8 +12,8 @@
 import { isoText } from '../../../common/base/calendar.ts';
 import { nextTime, type Schedule } from '../../../common/base/cron.ts';
 import type { LogTopic } from '../../../database/engine/engine.ts';
-import { skewMsMax } from './change-buffer.ts';
-import type { ChangeSender } from './change-sender.ts';
+import { skewMsMax } from './change-log/change-buffer.ts';
+import type { ChangeSender } from './change-log/change-sender.ts';
 import type { BackupHost } from './host.ts';
 import type { Snapshotter } from './snapshotter.ts';
 import type { Target } from './target.ts';

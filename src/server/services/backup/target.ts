@@ -18,7 +18,7 @@ import { dayMs } from '../../../common/base/calendar.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import { slotRangesText } from '../../../topologies/cluster/slot-migration/slot-ranges.ts';
 import { backupFiles } from './catalog.ts';
-import { skewMsMax } from './change-buffer.ts';
+import { skewMsMax } from './change-log/change-buffer.ts';
 import { defaultName, hostAndPort, shardDirectory } from './default-name.ts';
 import { Audit } from './history/audit.ts';
 import { Membership, writerDigits } from './history/membership.ts';

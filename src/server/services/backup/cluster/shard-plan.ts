@@ -18,7 +18,7 @@ import {
   mergeClaims,
 } from '../../../../topologies/shards/map/shard-map.ts';
 import { hasChangeLog, type RestorePlan, recoveryPointMs } from '../catalog.ts';
-import { skewMsMax } from '../change-buffer.ts';
+import { skewMsMax } from '../change-log/change-buffer.ts';
 import { ambiguityOf } from '../history/ambiguity.ts';
 import { type BackupSource, idleMsMax, planFor, pointText, secondText } from '../source.ts';
 import { OwnershipReader, type OwnershipRecord } from './ownership.ts';

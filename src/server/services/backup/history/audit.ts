@@ -8,7 +8,7 @@
  * (2) The longer a check takes, the later the next one follows.
  */
 import { type Done, Failure, failure } from '../../../../common/platform/failure.ts';
-import { skewMsMax } from '../change-buffer.ts';
+import { skewMsMax } from '../change-log/change-buffer.ts';
 import { appliesStream, type BackupHost } from '../host.ts';
 import { nameFrom } from '../listing.ts';
 import { parseName } from '../names.ts';

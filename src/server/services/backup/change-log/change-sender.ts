@@ -14,15 +14,15 @@
  * (4) A Raft leader uploads a segment only when it is committed.
  */
 
-import { backoffAfter } from '../../../common/base/cron.ts';
-import { freeMemory } from '../../../common/platform/free-memory.ts';
-import { FeedStream } from '../../../database/engine/feed.ts';
+import { backoffAfter } from '../../../../common/base/cron.ts';
+import { freeMemory } from '../../../../common/platform/free-memory.ts';
+import { FeedStream } from '../../../../database/engine/feed.ts';
+import { appliesStream, type BackupHost, isCommitted } from '../host.ts';
+import type { BackupStore } from '../store.ts';
+import { SegmentQueue, segmentBytes } from '../transfer/segment-queue.ts';
 import { pieceBytes, skewMsMax } from './change-buffer.ts';
 import { idleUs } from './continuity.ts';
-import { appliesStream, type BackupHost, isCommitted } from './host.ts';
-import type { BackupStore } from './store.ts';
 import type { StreamTime } from './stream-time.ts';
-import { SegmentQueue, segmentBytes } from './transfer/segment-queue.ts';
 
 const unsentBytesMax = 256 * 1024 * 1024;
 /** More unsent changes than this are dropped if the process has less than twice this left. */

@@ -8,8 +8,8 @@
  * (1) When a time mark arrives, every change that was made before that time has already arrived.
  * (2) Redis and Valkey send no time marks, so their replicas use their own clocks.
  */
-import type { StreamClock } from '../../../database/engine/feed.ts';
-import { appliesStream, type BackupHost } from './host.ts';
+import type { StreamClock } from '../../../../database/engine/feed.ts';
+import { appliesStream, type BackupHost } from '../host.ts';
 
 /**
  * If changes arrive this long after the last time mark, the primary is assumed not to send time

@@ -4,12 +4,12 @@
  * changes after that mark are then exactly those that the backup lacks.
  */
 
-import { Failure } from '../../../common/platform/failure.ts';
-import { backupFiles, latestSpan, spansOf } from './catalog.ts';
-import { hasSnapshot, listBack } from './listing.ts';
-import type { ChangesFile } from './names.ts';
-import type { StoredFile } from './store.ts';
-import type { Target } from './target.ts';
+import { Failure } from '../../../../common/platform/failure.ts';
+import { backupFiles, latestSpan, spansOf } from '../catalog.ts';
+import { hasSnapshot, listBack } from '../listing.ts';
+import type { ChangesFile } from '../names.ts';
+import type { StoredFile } from '../store.ts';
+import type { Target } from '../target.ts';
 
 export interface LogEnd {
   readonly last: ChangesFile;

@@ -6,14 +6,14 @@
  *   … ∙ #CUT:c0ffee012345 ∙ SET a 1 ∙ #CUT:0123456789ab ∙ SET b 2 ∙ (the server died here)
  */
 
-import { joinBytes } from '../../../common/base/bytes.ts';
-import type { Disk } from '../../../common/platform/disk.ts';
-import { Failure } from '../../../common/platform/failure.ts';
-import { loadedFiles } from '../../../database/persistence/aof/manifest.ts';
-import type { LogCut } from '../../../database/persistence/loading.ts';
+import { joinBytes } from '../../../../common/base/bytes.ts';
+import type { Disk } from '../../../../common/platform/disk.ts';
+import { Failure } from '../../../../common/platform/failure.ts';
+import { loadedFiles } from '../../../../database/persistence/aof/manifest.ts';
+import type { LogCut } from '../../../../database/persistence/loading.ts';
+import type { BackupHost } from '../host.ts';
+import { changesIn } from '../segment.ts';
 import type { BufferedPart } from './change-buffer.ts';
-import type { BackupHost } from './host.ts';
-import { changesIn } from './segment.ts';
 
 export interface Recalled {
   readonly parts: readonly BufferedPart[];

@@ -13,14 +13,14 @@
  * (4) A part leaves the buffer only if it is committed.
  */
 
-import type { Done } from '../../../common/platform/failure.ts';
-import { FeedStream } from '../../../database/engine/feed.ts';
-import { type BackupHost, isCommitted } from './host.ts';
-import { type ChangesFile, changesName, handoverName } from './names.ts';
+import type { Done } from '../../../../common/platform/failure.ts';
+import { FeedStream } from '../../../../database/engine/feed.ts';
+import { type BackupHost, isCommitted } from '../host.ts';
+import { type ChangesFile, changesName, handoverName } from '../names.ts';
+import { encodeChanges } from '../segment.ts';
+import type { Target } from '../target.ts';
 import { recall } from './recalled.ts';
-import { encodeChanges } from './segment.ts';
 import type { StreamTime } from './stream-time.ts';
-import type { Target } from './target.ts';
 
 const keptBytesMax = 64 * 1024 * 1024;
 const keptMsMax = 300_000;

@@ -9,10 +9,15 @@
  *     set is about to be replaced, if the server stops, or if it has just restarted from its AOF.
  */
 
-import { type Done, Failure } from '../../../common/platform/failure.ts';
-import { timeMark } from '../../../database/engine/feed.ts';
-import { lastIncrement } from '../../../database/persistence/aof/manifest.ts';
-import { backupFiles } from './catalog.ts';
+import { type Done, Failure } from '../../../../common/platform/failure.ts';
+import { timeMark } from '../../../../database/engine/feed.ts';
+import { lastIncrement } from '../../../../database/persistence/aof/manifest.ts';
+import { backupFiles } from '../catalog.ts';
+import type { BackupHost } from '../host.ts';
+import { listSome } from '../listing.ts';
+import { cutMark, markDigits, stamp } from '../names.ts';
+import type { StoredFile } from '../store.ts';
+import { overdueAfterMs, type Target } from '../target.ts';
 import {
   type BufferedRun,
   ChangeBuffer,
@@ -21,12 +26,7 @@ import {
   sharedParts,
   skewMsMax,
 } from './change-buffer.ts';
-import type { BackupHost } from './host.ts';
-import { listSome } from './listing.ts';
-import { cutMark, markDigits, stamp } from './names.ts';
-import type { StoredFile } from './store.ts';
 import type { StreamTime } from './stream-time.ts';
-import { overdueAfterMs, type Target } from './target.ts';
 
 /** While nothing changes, an empty change file is written at this interval. */
 export const idleUs = 60_000_000;
