@@ -266,8 +266,6 @@ test('inline, rewrites, saves, copies and backups sync on other threads', async 
       do await db.call('INCR', 'n');
       while (!pattern.test(await db.call('INFO', 'persistence')));
     };
-    // Becoming the backup's writer is the last step of the start, and syncs one small file.
-    await writeUntil(/backup_last_time:[1-9]/);
     console.log(blocked > 0);
     blocked = 0;
     await db.call('BGREWRITEAOF');

@@ -1,8 +1,6 @@
 /** A server's work does not grow with the history of its backup, which stays restorable. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1Bytes } from '../../../common/base/bytes.ts';
-import { crc16 } from '../../../common/base/crc16.ts';
 import { extent } from '../../../common/base/extent.conformance.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
@@ -10,6 +8,11 @@ import type { Server } from '../../../server/server.ts';
 import { backupFiles, recoveryPointMs } from '../../../server/services/backup/catalog.ts';
 import { archivedName } from '../../../server/services/backup/directory/archive.ts';
 import { brokenChains } from '../../../server/services/backup/gaps.ts';
+import {
+  originPath,
+  writeOriginFile,
+} from '../../../server/services/backup/history/origin-file.ts';
+import { unrecorded } from '../../../server/services/backup/history/records.ts';
 import { listAll } from '../../../server/services/backup/listing.ts';
 import { changesName, snapshotName } from '../../../server/services/backup/names.ts';
 import { planFor, secondText } from '../../../server/services/backup/source.ts';
@@ -28,6 +31,8 @@ const common = [
 class Site extends SimServer {
   readonly bucket = new SimBucket(1);
   readonly mount = new SimMount('/backups');
+  /** The stream of the files that `addHistory` stores. They have no record. */
+  readonly stream = '5f0caaaa';
   readonly #to: string;
   #unguarded: Platform | undefined;
 
@@ -39,16 +44,11 @@ class Site extends SimServer {
     this.disk.mkdirNow('/backups/one');
     this.ask('SET', 'count', 0);
     this.ask('SAVE');
+    writeOriginFile(this.disk, originPath('.'), { origin: unrecorded, tokens: [] });
   }
 
   get disk(): Platform['disk'] {
     return (this.#unguarded as Platform).disk;
-  }
-
-  /** A stream ID as this server would have chosen before histories had records. */
-  get stream(): string {
-    const identity = latin1Bytes(`${this.platform?.host.hostname}-6379 `);
-    return `${crc16(identity, 0, identity.length).toString(16).padStart(4, '0')}aaaa`;
   }
 
   get store(): BackupStore {

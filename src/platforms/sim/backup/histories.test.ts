@@ -82,6 +82,16 @@ for (const every of [0, 1, 5]) {
   });
 }
 
+test('a takeover looks up no credentials while writes are paused', () => {
+  const site = new Site();
+  const old = write(site, site.start(takingOver), 'a');
+  const next = site.add(takingOver).launch();
+  site.world.runUntil(() => old.machine.lines.join().includes('Pausing writes'), 60_000_000);
+  const { lookups } = site.bucket;
+  site.world.runUntil(() => next.isUp, 60_000_000);
+  assert.equal(site.bucket.lookups, lookups);
+});
+
 test('a copy without the destination, or with another name, leaves no trace', () => {
   const site = new Site();
   write(site, site.start(takingOver), 'a').shutDown();
@@ -188,25 +198,94 @@ test('a server with its own data starts and serves while the destination is unre
   assert.equal(restored(site), 'ab');
 });
 
-test('a primary with a replica that makes backups does not hand over', () => {
+for (const replicaArgs of [takingOver, '--hz 10']) {
+  test(`a primary does not hand over if it has a replica (${replicaArgs.slice(0, 11)})`, () => {
+    const site = new Site();
+    const primary = site.start(takingOver);
+    site.start(`${replicaArgs} --replicaof ${primary.machine.address} 6379`);
+    write(site, primary, 'a');
+    assert.match(site.start(takingOver).refusal, /because it has replicas.*Stop it first/);
+    assert.equal(primary.ask('APPEND', 'log', 'b'), 2);
+  });
+}
+
+test('a cluster node refuses to take a backup over', () => {
   const site = new Site();
-  const primary = site.start(takingOver);
-  site.start(`${takingOver} --replicaof ${primary.machine.address} 6379`);
-  write(site, primary, 'a');
-  assert.match(site.start(takingOver).refusal, /cannot hand the backup over, so stop it first/);
-  assert.equal(primary.ask('APPEND', 'log', 'b'), 2);
+  write(site, site.start(takingOver), 'a');
+  const { refusal } = site.start(`${takingOver} --cluster-enabled yes`);
+  assert.match(refusal, /backup-take-over does not work in a cluster/);
 });
 
-test('a writer that stores no signals, as in 0.9.0, is recognized by its uploads', () => {
+test('a writer that stores no signals, as in 0.9.0, is recognized even while it is idle', () => {
   const site = new Site();
+  // The signals of an earlier history say nothing about this writer.
+  site.start(durable).shutDown();
   const primary = site.start('--hz 10');
   const replica = running(site, `${backingUp} --replicaof ${primary.machine.address} 6379`);
   write(site, primary, 'a');
-  const next = site.add(durable).launch();
-  for (const text of 'bcd') write(site, primary, text);
-  assert.match(next.refusal, /another server still writes to shop/);
+  for (const args of [durable, takingOver])
+    assert.match(site.start(args).refusal, /another server still writes to shop.*Stop it first/);
+  write(site, primary, 'b');
   replica.shutDown();
-  assert.equal(site.start(durable).ask('GET', 'log'), 'abcd');
+  write(site, site.start(takingOver), 'c');
+  assert.equal(site.start(takingOver).ask('GET', 'log'), 'abc');
+});
+
+test('without a change log, such a writer is provoked to take a snapshot, but only once', () => {
+  const site = new Site();
+  const primary = site.start('--hz 10');
+  write(site, primary, 'a');
+  const follows = `--replicaof ${primary.machine.address} 6379`;
+  const replica = running(site, `${backingUp} --backup-changes-every 0 ${follows}`);
+  const records = (): number => [...site.bucket.files.keys()].join().split('_restored_').length - 1;
+  const refused = site.add(takingOver).launch();
+  site.live(60);
+  assert.equal(records(), 1);
+  // This is how release 0.9.0 responds to the record.
+  replica.ask('BGBACKUP');
+  site.live(5);
+  assert.match(refused.refusal, /still writes.*BGBACKUP/);
+  replica.shutDown();
+  const impatient = site.add(takingOver).launch();
+  site.live(50);
+  impatient.machine.crash();
+  const next = site.add(takingOver).launch();
+  site.live(25);
+  assert(next.isUp);
+  assert.equal(records(), 3);
+  assert.equal(write(site, next, 'b').info('backup_health'), 'ok');
+  assert.equal(restored(site), 'ab');
+});
+
+for (const primaryArgs of [`${backingUp} --backup-changes-every 0`, '--hz 10']) {
+  for (const order of ['first', 'last']) {
+    const who = `a primary with ${primaryArgs.split(' ')[0]} that stops ${order}`;
+    test(`without a change log, ${who} loses nothing`, () => {
+      const site = new Site();
+      const primary = site.start(primaryArgs);
+      const follows = `--replicaof ${primary.machine.address} 6379`;
+      const replica = running(site, `${backingUp} --backup-changes-every 0 ${follows}`);
+      write(site, primary, 'a');
+      primary.ask('APPEND', 'log', 'b');
+      for (const server of order === 'first' ? [primary, replica] : [replica, primary])
+        server.shutDown();
+      assert.equal(restored(site), 'ab');
+    });
+  }
+}
+
+test("the last snapshot of a replica that was cut off does not hide its primary's writes", () => {
+  const site = new Site();
+  const args = `${backingUp} --backup-changes-every 0`;
+  const primary = site.start(args);
+  const replica = running(site, `${args} --replicaof ${primary.machine.address} 6379`);
+  write(site, primary, 'a');
+  replica.ask('CONFIG', 'SET', 'masterauth', 'wrong', 'masteruser', 'nobody');
+  primary.ask('CLIENT', 'KILL', 'TYPE', 'replica');
+  site.live(1);
+  write(site, primary, 'b').shutDown();
+  replica.shutDown();
+  assert.equal(restored(site), 'ab');
 });
 
 for (const removed of [/history_\w{8}_empty/, /\/\./]) {
@@ -240,6 +319,23 @@ for (const removed of ['rdb', 'aof']) {
     assert.equal(restored(site), 'abc');
   });
 }
+
+test('a restarted server notices the deletion of a snapshot from its last run', () => {
+  const site = new Site();
+  const server = write(site, site.start(`${durable} --backup-changes-every 0`), 'a');
+  server.shutDown();
+  server.start();
+  site.live(5);
+  assert.equal(server.info('backup_health'), 'ok');
+  for (const key of site.bucket.files.keys())
+    if (key.endsWith('rdb')) site.bucket.files.delete(key);
+  site.bucket.isFull = true;
+  site.live(70);
+  assert.equal(server.info('backup_health'), 'err');
+  site.bucket.isFull = false;
+  site.live(70);
+  assert.equal(restored(site), 'a');
+});
 
 test('a writer that cannot read its files answers a preview', () => {
   const site = new Site();

@@ -8,6 +8,7 @@ import type { Platform } from '../../../common/platform/platform.ts';
 import type { Server } from '../../../server/server.ts';
 import { backupFiles, planRestore } from '../../../server/services/backup/catalog.ts';
 import { secondText } from '../../../server/services/backup/source.ts';
+import { start } from '../../../server/startup.ts';
 import { listedIds } from '../backup/testing.ts';
 import { SimBucket } from '../bucket.ts';
 import { SimServer } from '../testing.ts';
@@ -445,13 +446,22 @@ test('a recovered group takes the backup over, and leaves the lost writes restor
   assert.deepEqual(choices(bucket, group).map(digestOn), [others[0], survivor].map(digestOn));
 });
 
-for (const gapMs of [0, 300, 3000]) {
-  test(`a group whose members shut down ${gapMs} ms apart uploads its last write`, () => {
+for (const [every, gapMs, place] of [60, 0].flatMap((seconds) =>
+  [
+    [0, 0],
+    [300, 0],
+    [3000, 0],
+    [300, 2],
+    [5000, 2],
+  ].map((one) => [seconds, ...one]),
+)) {
+  const when = `${gapMs} ms apart, the leader ${place === 0 ? 'first' : 'last'}`;
+  test(`a group that shuts down ${when}, uploads its last write at interval ${every}`, () => {
     const bucket = new SimBucket(1);
-    const group = groupOn(bucket, 1, [...shop, '--backup-changes-every', '60']);
+    const group = groupOn(bucket, 1, [...shop, '--backup-changes-every', String(every)]);
     group.advance(5000);
     for (const value of ['first', 'last']) group.ask(group.leader, 'SET', 'key', value);
-    for (const { machine } of [group.leader, ...group.followers]) {
+    for (const { machine } of group.followers.toSpliced(place, 0, group.leader)) {
       machine.signal('SIGTERM');
       group.advance(gapMs);
     }
@@ -460,6 +470,34 @@ for (const gapMs of [0, 300, 3000]) {
     assert.equal(new Outsider(group, 'restored', from, withWeb(bucket)).ask('GET', 'key'), 'last');
   });
 }
+
+test('the last snapshot of a leader without a majority has only committed writes', () => {
+  const bucket = new SimBucket(1);
+  const group = groupOn(bucket, 1, [...shop, '--backup-changes-every', '0']);
+  group.advance(5000);
+  const { leader } = group;
+  const client = group.connect(leader);
+  group.ask(leader, 'SET', 'key', 'DURABLE');
+  group.isolate(leader);
+  client.send(['SET', 'other', 'UNCOMMITTED']);
+  group.advance(100);
+  leader.machine.signal('SIGTERM');
+  group.until('it has stopped', () => !leader.machine.isRunning);
+  assert.deepEqual([isStored(bucket, 'UNCOMMITTED'), isStored(bucket, 'DURABLE')], [false, true]);
+});
+
+test('a group tells a server that wants to take over to stop it first', () => {
+  const bucket = new SimBucket(1);
+  const group = groupOn(bucket, 1, shop);
+  group.advance(3000);
+  const machine = group.world.addMachine('newcomer');
+  const reportError = (text: string): void => assert.fail(text);
+  const args = [...restoring, '--backup-take-over', 'yes'];
+  start({ platform: withWeb(bucket)(machine.boot()), args, reportError });
+  new Writer(group).run(10);
+  assert.match(machine.lines.join(), /still writes to shop.*is in a Raft group.*Stop it first/);
+  assert.equal(infoOf(group, group.leader).backup_health, 'ok');
+});
 
 test('a restored group continues the backup within seconds', () => {
   const bucket = new SimBucket(1);

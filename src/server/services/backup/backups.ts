@@ -16,6 +16,7 @@ import type { ChangeSender } from './change-log/change-sender.ts';
 import { findLogEnd } from './change-log/resumption.ts';
 import type { StreamTime } from './change-log/stream-time.ts';
 import { destinationDirectives, openTarget, recipientError } from './destination.ts';
+import { FinalSnapshot } from './final-snapshot.ts';
 import { FinalUpload } from './final-upload.ts';
 import { GroupSettings } from './group-settings.ts';
 import { type BackupActivity, BackupHealth, type BackupRole } from './health.ts';
@@ -43,6 +44,7 @@ export class Backups implements BackupActivity, Uploader {
   readonly snapshotter: Snapshotter;
   readonly time: StreamTime;
   readonly provenance: Provenance;
+  readonly finalSnapshot: FinalSnapshot;
   readonly runTokens = new Set<string>();
   readonly #server: BackupHost;
   readonly #changeLog: ChangeLog;
@@ -58,6 +60,7 @@ export class Backups implements BackupActivity, Uploader {
     this.#changeLog = new ChangeLog(server, this);
     this.time = this.#changeLog.time;
     this.provenance = new Provenance(server);
+    this.finalSnapshot = new FinalSnapshot(server);
     this.#starter = new SnapshotStarter(server, this, this.#changeLog);
     this.snapshotter = new Snapshotter(server, {
       target: () => this.#target,
@@ -115,8 +118,7 @@ export class Backups implements BackupActivity, Uploader {
     const { config, engine } = this.#server;
     if (this.#isFollower || this.lease?.problem !== undefined) return 'standby';
     if (this.#changeLog.sender?.hasBase === true) return 'active';
-    if (config.enumeration('backup-by') === 'replica' && hasBackupReplica(this.#server))
-      return 'delegated';
+    if (this.#delegates) return 'delegated';
     const waits =
       config.integer('backup-changes-every') > 0 && this.#changeLog.sender === undefined;
     return waits && this.#target?.isCovered(engine.keyspace.nowMs) ? 'standby' : 'active';
@@ -230,10 +232,21 @@ export class Backups implements BackupActivity, Uploader {
   }
 
   get #isFollower(): boolean {
-    return this.#server.replication.role.is === 'follower';
+    return this.#server.replication.role.is === 'follower' && this.finalSnapshot.atMs === undefined;
+  }
+
+  /** True on a primary that leaves the backups to a replica. */
+  get #delegates(): boolean {
+    const { config, engine } = this.#server;
+    // Without a change log, the replica may keep the last writes to itself for a long time.
+    const isLast = engine.pause.isFrozen && !this.#changeLog.isOn && this.#target?.isShareable;
+    return (
+      !isLast && config.enumeration('backup-by') === 'replica' && hasBackupReplica(this.#server)
+    );
   }
 
   get mayTakeSnapshot(): boolean {
+    if (this.finalSnapshot.isPreparing) return false;
     return !this.#isFollower && this.#settings?.isStored !== false;
   }
 
@@ -249,7 +262,7 @@ export class Backups implements BackupActivity, Uploader {
     if (!this.isOn) return 'Backups are not enabled: backup-to is not set';
     if (this.settingsError !== undefined && this.#changeLog.sender === undefined)
       return this.settingsError;
-    if (link !== undefined && link.state !== 'connected') {
+    if (link !== undefined && link.state !== 'connected' && this.finalSnapshot.atMs === undefined) {
       return 'The replica has no link to its primary, so its data may be out of date';
     }
     // Only the server that makes the backups (role `active`) may take a snapshot. Restores start
@@ -288,6 +301,7 @@ export class Backups implements BackupActivity, Uploader {
     if (engine.isLoading && this.lease?.phase === 'held') this.lease.tick();
     if (engine.isLoading || !replication.hasData) return;
     this.provenance.tick(this.isOn);
+    this.finalSnapshot.tick(this.time.snapshotMs);
     if (this.#target === undefined) {
       if (replication.isRaftMember) this.#changeLog.markForReplicas();
       return;
@@ -338,7 +352,7 @@ export class Backups implements BackupActivity, Uploader {
     if (everySeconds > 0)
       this.#changeLog.continuity.tick(target, hasChanged, this.#changeLog.sender?.queuedMs);
     else this.#changeLog.continuity.end();
-    if (config.enumeration('backup-by') === 'replica' && hasBackupReplica(this.#server)) {
+    if (this.#delegates) {
       if (this.#changeLog.sender === undefined) {
         if (everySeconds > 0 && !this.#isBusy && this.#starter.isListDue(target))
           this.#starter.list(target);

@@ -65,6 +65,10 @@ export class EncryptedStore implements BackupStore {
       });
   }
 
+  get plain(): BackupStore {
+    return this.#inner;
+  }
+
   get silentMs(): number {
     return this.#inner.silentMs;
   }

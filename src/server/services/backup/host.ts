@@ -11,7 +11,9 @@ import type { Loading } from '../../../database/persistence/loading.ts';
 import type { RdbWriterOptions } from '../../../database/persistence/rdb/rdb-writer.ts';
 import type { SnapshotJobs } from '../../../database/persistence/snapshot-jobs.ts';
 import type { Cluster } from '../../../topologies/cluster/cluster.ts';
+import type { Applier } from '../../../topologies/raft/applier.ts';
 import type { Beginning } from './history/records.ts';
+import type { BackupStore } from './store.ts';
 
 /** The members that are needed both to make backups and to restore them. */
 export interface ServiceHost {
@@ -54,7 +56,15 @@ export interface BackupHost extends ServiceHost {
   /** Undefined outside cluster mode. */
   readonly cluster: { readonly cluster: Pick<Cluster, 'myself'> } | undefined;
   /** Undefined outside Raft mode. */
-  readonly raft?: { readonly settings: { readonly backup: BackedUpGroup } } | undefined;
+  readonly raft?:
+    | {
+        readonly settings: { readonly backup: BackedUpGroup };
+        /** `isCurrent` is true on a follower that is attached to a serving leader. */
+        readonly router: { readonly isCurrent: boolean };
+        readonly applier: Pick<Applier, 'appliedIndex' | 'isReadable' | 'rollBack' | 'state'>;
+        readonly consensus: { readonly commitIndex: number };
+      }
+    | undefined;
   /** Random hexadecimal digits. */
   randomId(): string;
 }
@@ -152,6 +162,7 @@ export interface RestoreHost extends ServiceHost {
       readonly recordedId: string | undefined;
       restoring(beginning: Beginning): void;
     };
+    readonly target: { readonly store: BackupStore } | undefined;
     admission(): AdmissionSteps | undefined;
   };
   readonly dataFiles: { readonly outdatedRdbMs: number };

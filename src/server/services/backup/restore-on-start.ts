@@ -84,6 +84,14 @@ export function findBackup(server: RestoreHost, done: Found): void {
 /** Runs `find` once the server's own backup has no other writer; see writer/admission.ts. */
 function asWriter(server: RestoreHost, find: typeof findSource, done: Found): void {
   const admission = isOwnDestination(server) ? server.backups.admission() : undefined;
+  if (server.cluster && server.config.bool('backup-take-over') && !hasDataFiles(server)) {
+    refuse(
+      done,
+      'backup-take-over does not work in a cluster, because a restored node is a new shard. Add ' +
+        'this node as a replica and fail over, or stop the old shard and remove backup-take-over',
+    );
+    return;
+  }
   if (admission === undefined) {
     find(server, done);
     return;
@@ -182,7 +190,10 @@ function findSource(server: RestoreHost, done: Found): void {
   const second = to instanceof Failure ? undefined : to;
   // A history's ID can stay in the configuration, and must not lead back to it after the next loss.
   const followsHeirs = config.bool('restore-if-empty');
-  const access = { ...accessOf(config), identities, second, followsHeirs };
+  // During a takeover, no server accepts writes until this restore has ended.
+  const { target } = server.backups;
+  const opened = target && { destination: trimmed(config.text('backup-to')), store: target.store };
+  const access = { ...accessOf(config), identities, opened, second, followsHeirs };
   const choose = (
     sources: readonly BackupSource[],
     all: readonly BackupSource[] | Failure,

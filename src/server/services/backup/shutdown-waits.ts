@@ -1,5 +1,6 @@
 /** How long a shutdown waits for the backup. */
 import type { Clock } from '../../../common/platform/clock.ts';
+import type { FinalSnapshot } from './final-snapshot.ts';
 import type { BackupHost } from './host.ts';
 import type { Snapshotter } from './snapshotter.ts';
 import type { Lease } from './writer/lease.ts';
@@ -18,6 +19,7 @@ interface Awaited {
   isAwaited: boolean;
   readonly isSole: boolean;
   readonly lacksSnapshot: boolean;
+  readonly finalSnapshot: FinalSnapshot;
   readonly lease: Lease | undefined;
   readonly snapshotter: Snapshotter;
   hurry(): void;
@@ -45,6 +47,7 @@ export function awaitSnapshot(server: Host, done: (waitedMs: number) => void): v
     backups.isAwaited =
       isLacking && waitedMs < snapshotMsMax && backups.snapshotter.error === undefined;
     if (backups.isAwaited) {
+      backups.finalSnapshot.prepare();
       backups.hurry();
       backups.tick();
       platform.clock.after(snapshotPollMs, () => server.event(poll));
@@ -60,6 +63,7 @@ export function awaitSnapshot(server: Host, done: (waitedMs: number) => void): v
 function lacksSnapshot({ backups, config, engine, replication }: Host): boolean {
   // An embedded database has already waited for the start of its change log.
   if (backups.isSole && config.integer('backup-changes-every') > 0) return false;
+  if (backups.finalSnapshot.isPreparing) return true;
   if (engine.isLoading || !replication.hasData) return false;
   return engine.gates.busy === undefined && backups.lacksSnapshot;
 }

@@ -7,6 +7,7 @@ import type { Failure } from '../../../common/platform/failure.ts';
 import { timeMark } from '../../../database/engine/feed.ts';
 import { skewMsMax } from './change-log/change-buffer.ts';
 import type { ChangeLog } from './change-log/change-log.ts';
+import type { FinalSnapshot } from './final-snapshot.ts';
 import type { BackupHost } from './host.ts';
 import { ListingSchedule } from './listing-schedule.ts';
 import { hasBackupReplica } from './peers.ts';
@@ -22,6 +23,7 @@ const blockedUsMax = 60_000_000;
 interface Owner {
   readonly target: Target | undefined;
   readonly snapshotter: Snapshotter;
+  readonly finalSnapshot: FinalSnapshot;
   readonly isAwaited: boolean;
   readonly lacksSnapshot: boolean;
   /** False on a Raft member that does not lead, or has not stored the group's settings. */
@@ -50,7 +52,8 @@ export class SnapshotStarter {
     const { engine, log, replication, saving, shard, snapshots } = this.#server;
     const { nowMs } = engine.keyspace;
     // A replica that has just started may still be empty, and must not back up that state.
-    if (replication.isReplica && replication.link?.state !== 'connected') return;
+    const isCutOff = replication.isReplica && replication.link?.state !== 'connected';
+    if (isCutOff && this.#owner.finalSnapshot.atMs === undefined) return;
     const isBlocked = snapshots.running !== undefined;
     if (!isBlocked) this.#unblockedUs = engine.monotonicUs();
     const isExporting = shard !== undefined && snapshots.running === 'slots';
@@ -154,12 +157,14 @@ export class SnapshotStarter {
     const server = this.#server;
     // A leader that has been replaced without knowing it cannot commit this entry, so it does not
     // store old data under the current time.
-    if (server.replication.isRaftMember) server.replication.annotate([`${timeMark}${time.nowMs}`]);
+    const finalMs = this.#owner.finalSnapshot.atMs;
+    if (server.replication.isRaftMember && finalMs === undefined)
+      server.replication.annotate([`${timeMark}${time.nowMs}`]);
     // Start the change log in the same event as the snapshot, so that no change is missed.
     if (isContinuous && this.#changeLog.sender === undefined)
       this.#changeLog.begin(target, target.newStream());
     this.#owner.snapshotter.start(target, {
-      atMs: time.snapshotMs,
+      atMs: finalMs ?? time.snapshotMs,
       stream: this.#changeLog.sender?.id ?? target.idleStream,
       number: this.#changeLog.sender?.cut() ?? 0,
       isBase: this.#changeLog.sender?.hasBase === false,

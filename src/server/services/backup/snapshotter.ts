@@ -270,7 +270,7 @@ export class Snapshotter {
     this.#latestRecipients = running.recipients;
     this.storedChanges = running.changes;
     const { atMs, number, stream } = running;
-    running.target.audit.snapshot = { name: snapshotName(running), atMs, number, stream };
+    running.target.audit.stored({ name: snapshotName(running), atMs, number, stream });
     running.target.lastMs = atMs;
     running.target.advanceSafeTime(running.atMs);
     this.latestBytes = sizeBytes;

@@ -28,6 +28,8 @@ export interface StoreAccess {
   readonly syncsOften?: () => boolean;
   /** Returns the permissions of the directory that holds the data. By default, it is private. */
   readonly dataMode?: () => number;
+  /** A bucket that is already in use. Opening it again would look up its credentials again. */
+  readonly opened?: { readonly destination: string; readonly store: BackupStore } | undefined;
 }
 
 export function openStore(
@@ -37,6 +39,7 @@ export function openStore(
     directive = () => '',
     dataMode = () => privateMode,
     identities = [],
+    opened,
     recipients = () => [],
     syncsOften = () => true,
   }: StoreAccess,
@@ -44,8 +47,10 @@ export function openStore(
   const { clock, disk, host, encryption, mount = new DiskMount(disk) } = platform;
   const root = absolutePath(host.currentDirectory(), destination);
   const mode = (): number => privateMode | (dataMode() & 0o070);
+  const known = opened?.destination === destination ? opened.store : undefined;
+  const plain = known instanceof EncryptedStore ? known.plain : known;
   const store = destination.startsWith(scheme)
-    ? new S3Store(platform, directive, destination.slice(scheme.length))
+    ? (plain ?? new S3Store(platform, directive, destination.slice(scheme.length)))
     : new DirectoryStore({ mount, clock, root, syncsOften, mode });
   if (encryption === undefined) return store;
   return new EncryptedStore({ store, disk, encryption, recipients, identities });

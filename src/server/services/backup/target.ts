@@ -267,6 +267,8 @@ export class Target {
    * snapshot.
    */
   #noteSafe(files: readonly BackupFile[]): void {
+    const snapshot = files.findLast(({ is }) => is === 'snapshot');
+    if (snapshot !== undefined) this.audit.found(snapshot);
     for (const { atMs, is, stream } of files) {
       if (is === 'snapshot') remember(this.#restorable, stream);
       if (is === 'snapshot' || (is === 'changes' && this.#restorable.has(stream)))

@@ -17,8 +17,8 @@ import type { Scan, StoredFile } from '../store.ts';
 import type { Target } from '../target.ts';
 import { none, shardOf, unrecorded } from './records.ts';
 
-/** The snapshot that this server has stored last. */
-export interface OwnSnapshot {
+/** The latest snapshot of this server's history. */
+interface OwnSnapshot {
   readonly name: string;
   readonly atMs: number;
   readonly stream: string;
@@ -32,9 +32,9 @@ const troubledPeriodUs = 10_000_000;
 const restUsPerName = 50_000;
 
 export class Audit {
-  snapshot: OwnSnapshot | undefined;
   readonly #server: BackupHost;
   readonly #target: Target;
+  #snapshot: OwnSnapshot | undefined;
   #isRunning = false;
   #isDone = false;
   #dueUs = 0;
@@ -52,6 +52,16 @@ export class Audit {
     this.#target = target;
   }
 
+  /** Takes note of a listed snapshot, which another server or an earlier run may have stored. */
+  found(snapshot: OwnSnapshot): void {
+    if (snapshot.atMs > (this.#snapshot?.atMs ?? 0)) this.#snapshot = snapshot;
+  }
+
+  /** The clock may have been set back, so this snapshot counts whatever its time is. */
+  stored(snapshot: OwnSnapshot): void {
+    this.#snapshot = snapshot;
+  }
+
   /** True until the histories have been compared for the first time. */
   get isPending(): boolean {
     return !this.#isDone;
@@ -59,7 +69,7 @@ export class Audit {
 
   /** True if only a new snapshot can repair the backup. */
   get isDamaged(): boolean {
-    return this.#damaged !== undefined && this.#damaged === this.snapshot;
+    return this.#damaged !== undefined && this.#damaged === this.#snapshot;
   }
 
   get problem(): string | undefined {
@@ -126,24 +136,22 @@ export class Audit {
   #checkFiles(done: () => void): void {
     const { engine } = this.#server;
     const { directory, history, store } = this.#target;
-    const { snapshot } = this;
+    const snapshot = this.#snapshot;
     if (snapshot === undefined || engine.monotonicUs() < this.#filesDueUs) {
       done();
       return;
     }
     let [names, count, hasSnapshot] = [0, 0, false];
     // The first change files of a replica that lags are older than its snapshot.
-    let first = appliesStream(this.#server) ? Number.POSITIVE_INFINITY : snapshot.number;
+    const mayLag = appliesStream(this.#server) || !history.isOwn(snapshot.stream);
+    let first = mayLag ? Number.POSITIVE_INFINITY : snapshot.number;
     let last = -1;
     const visit: Scan['visit'] = (files, next) => {
       for (const stored of files) {
         const file = parseName(stored.name, stored.sizeBytes);
         hasSnapshot ||= stored.name === snapshot.name;
-        // Another server has taken over the snapshots, and may prune this one.
-        const isLater =
-          file?.is === 'snapshot' && file.atMs > snapshot.atMs && file.stream !== snapshot.stream;
-        if (isLater && history.owns(file.name) && this.snapshot === snapshot)
-          this.snapshot = undefined;
+        // Another server that takes the snapshots may prune this one.
+        if (file?.is === 'snapshot' && history.owns(file.name)) this.found(file);
         if (file?.is === 'snapshot' || (file?.is === 'changes' && !isIdle(stored)))
           this.#noteWrite(stored);
         if (file?.is !== 'changes' || file.stream !== snapshot.stream) continue;

@@ -8,8 +8,8 @@
  * (2) Nothing tells a replica whether a primary with a new replication ID has loaded its former
  *     data. The new history has a parent only if it has at least half of the parent's keys.
  *     Otherwise a restore has to be told which is meant.
- * (3) A lone primary continues a backup without records only if it has written to that backup. Its
- *     directory could otherwise be a copy.
+ * (3) A lone primary begins a history beside a backup without records. Nothing shows that it has
+ *     written that backup, and that its directory is no copy.
  */
 import { type Done, Failure } from '../../../../common/platform/failure.ts';
 import { settingsFiles } from '../group-files.ts';
@@ -18,7 +18,7 @@ import type { BackupDirectory } from '../listing.ts';
 import { listOutline } from '../pruning/outline.ts';
 import type { StoredFile } from '../store.ts';
 import { groupOf, type Membership } from './membership.ts';
-import { idDigits, none, type Origin, type Records, streamOf, unrecorded } from './records.ts';
+import { idDigits, none, type Origin, type Records, unrecorded } from './records.ts';
 import { HistoryTree } from './tree.ts';
 
 export interface Question {
@@ -67,7 +67,7 @@ export function lookUpHistory(
         files instanceof Failure ? done(files) : withRecords(files),
       );
     } else if (group !== undefined) done(ofGroup(group, { records, outline, nowMs }));
-    else answer(ofServer(server, question, { records, outline, nowMs, history }));
+    else answer(ofServer(server, question, { records, outline, nowMs }));
   };
   // A record precedes its server's files, so only a later listing of the records covers them all.
   const withRecords = (outline?: readonly StoredFile[]): void =>
@@ -112,9 +112,8 @@ function ofGroup({ source, tag }: GroupOrigin, { nowMs, outline, records }: List
 function ofServer(
   server: BackupHost,
   { former }: Question,
-  listing: Listing & Pick<Directory, 'history'>,
+  { nowMs, outline, records }: Listing,
 ): Origin {
-  const { history, nowMs, outline, records } = listing;
   const { replication } = server;
   const group = groupOf(server);
   const stored = new HistoryTree(records).add(outline).stored;
@@ -128,9 +127,8 @@ function ofServer(
   const id = replication.id.slice(0, idDigits);
   // See (3).
   const isAlone = !replication.isReplica && replication.replicas.count === 0;
-  if (isUpgrade && isAlone && !outline.some(({ name }) => history.isOwn(streamOf(name))))
-    return { id, kind: 'data', parent: none, seenMs: nowMs };
-  if (isUpgrade && (keys > 0 || !replication.isReplica || parent.keys === 0)) return unrecorded;
+  if (isUpgrade && !isAlone && (keys > 0 || !replication.isReplica || parent.keys === 0))
+    return unrecorded;
   if (parent === undefined || !replication.isReplica || !isKept)
     return { id, kind: 'data', parent: none, seenMs: nowMs };
   return { id, kind: 'copied', parent: parent.id, seenMs: nowMs };

@@ -2,8 +2,10 @@
  * The file `.DBFILENAME.history`, which names the history of the data in a server's directory. See
  * docs/formats/backup.md.
  */
+import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import type { Disk } from '../../../../common/platform/disk.ts';
 import { Failure } from '../../../../common/platform/failure.ts';
+import { Publication, writeFully } from '../../../../database/persistence/directory/publish.ts';
 import { type Origin, originText, parseOrigin } from './records.ts';
 
 export interface OriginFile {
@@ -37,15 +39,20 @@ export function readOriginFile(disk: Disk, path: string): OriginFile | undefined
   };
 }
 
-export function writeOriginFile(
-  disk: Disk,
-  path: string,
-  file: Pick<OriginFile, 'origin'> & Partial<OriginFile>,
-): Failure | undefined {
+type Contents = Pick<OriginFile, 'origin'> & Partial<OriginFile>;
+
+export function writeOriginFile(disk: Disk, path: string, file: Contents): Failure | undefined {
+  return disk.replaceTextNow(path, textOf(file));
+}
+
+/** Like `writeOriginFile`, but leaves the fsyncs to the publication. */
+export function beginOriginFile(disk: Disk, path: string, file: Contents): Publication | Failure {
+  const bytes = latin1Bytes(textOf(file));
+  return Publication.begin(disk, { from: `${path}.tmp`, to: path }, (to) => writeFully(to, bytes));
+}
+
+function textOf(file: Contents): string {
   const { isPending, origin, tokens, writtenMs = 0 } = file;
   const signals = isPending ? 'pending' : (tokens?.join(' ') ?? 'shared');
-  return disk.replaceTextNow(
-    path,
-    `origin ${originText(origin)}\nsignals ${signals}\nwritten ${Math.floor(writtenMs)}\n`,
-  );
+  return `origin ${originText(origin)}\nsignals ${signals}\nwritten ${Math.floor(writtenMs)}\n`;
 }

@@ -7,8 +7,8 @@
  *   a member of a Raft group                  the group's
  *   otherwise                                 see lookup.ts
  *
- *   pending ──▶ known ◀──▶ unknown
- *      └─────────────────────▲
+ *   pending ◀──▶ known ◀──▶ unknown        a known history becomes pending only to branch
+ *      └──────────────────────▲
  *
  * (1) A doubt leads to a new history, which can at worst make a restore ask for a choice.
  * (2) Nothing is inferred from the directory's name, place or times.
@@ -19,7 +19,13 @@ import { sha256Hex } from '../../../../common/base/sha256.ts';
 import { Failure } from '../../../../common/platform/failure.ts';
 import type { BackupHost } from '../host.ts';
 import type { Question } from './lookup.ts';
-import { type OriginFile, originPath, readOriginFile, writeOriginFile } from './origin-file.ts';
+import {
+  beginOriginFile,
+  type OriginFile,
+  originPath,
+  readOriginFile,
+  writeOriginFile,
+} from './origin-file.ts';
 import {
   type Beginning,
   beginningText,
@@ -76,6 +82,8 @@ export class Provenance {
   readonly #informed = new WeakSet<object>();
   #announced: Origin | undefined;
   #announcedUs = 0;
+  /** Completes the write of the file that is in the background, if there is one. */
+  #finishWrite: (() => void) | undefined;
 
   constructor(server: BackupHost) {
     const seenMs = server.platform.clock.nowMs();
@@ -174,11 +182,32 @@ export class Provenance {
     this.#begin();
   }
 
-  /** Called before a signal is stored. One of these tokens is then that of the last signal. */
-  signalling(tokens: readonly string[]): void {
+  /**
+   * Records that one of these tokens is that of the last signal. The signal may be stored once
+   * `done` is called. The server has clients by then, so the fsyncs run in the background.
+   */
+  signalling(tokens: readonly string[], done: () => void): void {
     assert(tokens.length > 0, 'backup: a signal has a token');
+    const { clock, disk } = this.#server.platform;
     this.tokens = tokens;
-    this.#save();
+    const file = this.#nextFile();
+    const publication = file && beginOriginFile(disk, this.#path, file);
+    if (publication === undefined || publication instanceof Failure) {
+      done();
+      return;
+    }
+    this.#finishWrite = () => {
+      this.#finishWrite = undefined;
+      publication.finishNow();
+      clock.soon(done);
+    };
+    publication.finish(
+      (work) => this.#server.event(work),
+      () => {
+        this.#finishWrite = undefined;
+        done();
+      },
+    );
   }
 
   /** Called on each tick while the server has data, also if backups are off. */
@@ -309,11 +338,17 @@ export class Provenance {
 
   /** A failure is ignored, because the directory may be read-only; see (1). */
   #save(): void {
+    const file = this.#nextFile();
+    if (file !== undefined) writeOriginFile(this.#server.platform.disk, this.#path, file);
+  }
+
+  /** Returns what to write, after the previous write has ended. */
+  #nextFile(): Omit<OriginFile, 'isPending'> | undefined {
     const { engine, platform } = this.#server;
     const { origin, tokens } = this;
-    if (origin === undefined || engine.mode.isRaft) return;
-    const file = { origin, tokens, writtenMs: platform.clock.nowMs() };
-    writeOriginFile(platform.disk, this.#path, file);
+    if (origin === undefined || engine.mode.isRaft) return undefined;
+    this.#finishWrite?.();
+    return { origin, tokens, writtenMs: platform.clock.nowMs() };
   }
 
   get #path(): string {

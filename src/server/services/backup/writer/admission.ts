@@ -15,15 +15,20 @@ import { type Done, Failure } from '../../../../common/platform/failure.ts';
 import type { Provenance } from '../history/provenance.ts';
 import { none } from '../history/records.ts';
 import type { BackupHost } from '../host.ts';
-import { listSome, nameFrom } from '../listing.ts';
-import { idleMsMax } from '../source.ts';
 import type { Target } from '../target.ts';
 import { Inquiry, repeatUs } from './inquiry.ts';
-import { answerUs, answerUsMax, type Signal } from './signals.ts';
+import { answerUs, type Signal } from './signals.ts';
+import { watchUploads } from './upload-watch.ts';
 
 const choices =
   'Stop that server first, or set backup-take-over yes to replace it, or use another ' +
   'backup-name or no backup-to to start a copy';
+const cannotYield =
+  'It cannot hand the backup over, because it has replicas, is in a Raft group or fails to ' +
+  'upload. Stop it first, or use a failover';
+const cannotAnswer =
+  'It runs release 0.9.0 or is a replica, and cannot hand the backup over. Stop it first, after ' +
+  'a BGBACKUP if its change log is off. To start a copy, use another backup-name or no backup-to';
 
 export class Admission {
   readonly #server: BackupHost;
@@ -69,8 +74,8 @@ export class Admission {
       this.#phase = 'entered';
       this.#known = new Set(signals.all.map(({ file }) => file.name));
       if (this.#isClaiming) this.#repeatClaim();
-      if (signals.states.size > 0) done(undefined);
-      else this.#watchFiles(done);
+      if (this.#inquiry.hasAsked) done(undefined);
+      else this.#watchUploads(done);
     });
   }
 
@@ -78,31 +83,19 @@ export class Admission {
     return this.#inquiry.hasAsked && this.#server.config.bool('backup-take-over');
   }
 
-  #refusal(host?: string): Failure {
-    const who = host === undefined ? 'another server' : `a server on ${host}`;
-    const advice = this.#server.config.bool('backup-take-over')
-      ? 'It cannot hand the backup over, so stop it first'
-      : choices;
+  #refusal(host: string): Failure {
+    const advice = this.#server.config.bool('backup-take-over') ? cannotYield : choices;
+    return this.#busy(`a server on ${host}`, advice);
+  }
+
+  #busy(who: string, advice: string): Failure {
     return new Failure('EBUSY', `${who} still writes to ${this.#target.directory}. ${advice}`);
   }
 
-  /** A replica of Redis, or a server before 0.10.0, shows that it lives only by its uploads. */
-  #watchFiles(done: Done<undefined>): void {
-    const { log, platform } = this.#server;
-    const { directory, store } = this.#target;
-    const query = { after: nameFrom(platform.clock.nowMs() - idleMsMax) };
-    listSome({ directory, store }, query, (before) => {
-      if (before instanceof Failure || before.length === 0) {
-        done(before instanceof Failure ? before : undefined);
-        return;
-      }
-      log.write('notice', `Watching the backup for ${answerUsMax / 1e6} seconds for a writer`);
-      platform.clock.after(answerUsMax / 1000, () =>
-        listSome({ directory, store }, query, (after) => {
-          if (after instanceof Failure) done(after);
-          else done(after.at(-1)?.name === before.at(-1)?.name ? undefined : this.#refusal());
-        }),
-      );
+  #watchUploads(done: Done<undefined>): void {
+    watchUploads(this.#server, this.#target, (isAlive) => {
+      if (isAlive instanceof Failure) done(isAlive);
+      else done(isAlive ? this.#busy('another server', cannotAnswer) : undefined);
     });
   }
 
@@ -161,9 +154,10 @@ export class Admission {
         }
       });
     this.#history = history;
-    this.#provenance.signalling([token]);
     this.#target.lease.adopt(token);
-    this.#end(() => signals.post({ history, verb: 'running', token }, check));
+    this.#provenance.signalling([token], () =>
+      this.#end(() => signals.post({ history, verb: 'running', token }, check)),
+    );
   }
 
   /** Says that this server will not serve the restored data, so that a former writer resumes. */

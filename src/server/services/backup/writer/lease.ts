@@ -299,8 +299,10 @@ export class Lease {
     // A failed request may have been carried out.
     const tokens = [...new Set([last ?? [], [...this.#tokens].slice(-2), token].flat())];
     this.#tokens.add(token);
-    if (verb === 'stopped' || provenance.tokens !== undefined) provenance.signalling(tokens);
-    signals.post({ history, verb, token }, this.#awaiting(next));
+    const posted = this.#awaiting(next);
+    const post = (): void => signals.post({ history, verb, token }, posted);
+    if (verb === 'stopped' || provenance.tokens !== undefined) provenance.signalling(tokens, post);
+    else post();
   }
 
   // Being the writer.
@@ -349,10 +351,10 @@ export class Lease {
     }
   }
 
-  /** Other servers would go on writing to the history of a cluster, a group or a replica. */
+  /** In a cluster or a group, or with a replica, a failover could let the writes go on. */
   get #canYield(): boolean {
-    const { cluster, engine } = this.#server;
-    return cluster === undefined && !engine.mode.isRaft && !this.#uploader.hasBackupReplicas;
+    const { cluster, engine, replication } = this.#server;
+    return cluster === undefined && !engine.mode.isRaft && replication.replicas.count === 0;
   }
 
   #answer(request: Signal): void {

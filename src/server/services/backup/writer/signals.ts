@@ -157,7 +157,8 @@ export class Signals {
         if (failed === undefined) this.all = this.all.filter((one) => one !== signal);
         next(failed);
       });
-    forEachParallel(old.slice(0, repeatedNumbers), { atOnce: 1, run }, done);
+    // Several signals can have the same number.
+    forEachParallel(old.slice(0, 2 * repeatedNumbers), { atOnce: 1, run }, done);
   }
 }
 
