@@ -3,6 +3,12 @@
  * asks at the start of the file, and again where the RDB data ends.
  */
 
+/** One file of a multi-part AOF. */
+export interface AofPart {
+  readonly file: File;
+  readonly isBase: boolean;
+}
+
 /** How much of the file `beginsAof` needs. */
 export const aofHeadBytes = 256;
 

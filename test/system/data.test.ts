@@ -300,4 +300,16 @@ testBoth('load runs the commands of an AOF, also after a preamble', async (t, wo
   const invalid = Buffer.from(preamble + log + request('NOSUCH'), 'latin1');
   await assert.rejects(server.load(invalid), /load: the bytes: Unknown command 'NOSUCH'/);
   assert.equal(await client.get('n'), '1');
+
+  const [base, increment] = ['a.1.base.rdb', 'a.1.incr.aof'];
+  const manifest = `file ${base} seq 1 type b\nfile ${increment} seq 1 type i\n`;
+  writeFileSync(join(directory, 'a.manifest'), manifest);
+  writeFileSync(join(directory, increment), log);
+  for (const damaged of ['', preamble.slice(0, -12)]) {
+    writeFileSync(join(directory, base), damaged, 'latin1');
+    await assert.rejects(server.load(directory), /RDB base file a\.1\.base\.rdb/);
+  }
+  writeFileSync(join(directory, base), preamble, 'latin1');
+  await server.load(directory);
+  assert.equal(await client.get('n'), '2');
 });

@@ -5,16 +5,23 @@
  *     accepts the same files as on Node.js. The disk is memory, so each file is deleted after use.
  * (2) SHUTDOWN and a failed assertion end only this server, and are reported to `onEnd`.
  * (3) If the loader of an RDB file leaves commands unread, the file is loaded again as an AOF.
+ * (4) The files of a multi-part AOF stay apart, so the loader checks and names each of them.
  */
 
 import { assert } from '../../common/base/assert.ts';
-import { unicodeText } from '../../common/base/byte-text.ts';
+import { byteText, unicodeText } from '../../common/base/byte-text.ts';
+import { latin1Bytes } from '../../common/base/bytes.ts';
 import { isAllocationFailure } from '../../common/base/system-memory.ts';
 import { Failure } from '../../common/platform/failure.ts';
 import type { Platform } from '../../common/platform/platform.ts';
 import { useFallbackLoader } from '../../database/lua/code-loader.ts';
 import { LuaError } from '../../database/lua/error.ts';
-import { aofHeadBytes, beginsAof } from '../../host/data-file.ts';
+import {
+  emptyManifest,
+  formatManifest,
+  type LogFile,
+} from '../../database/persistence/aof/manifest.ts';
+import { type AofPart, aofHeadBytes, beginsAof } from '../../host/data-file.ts';
 import { type Begin, launch } from '../../host/launch.ts';
 import { directiveArgument, hostedDirectives } from '../../host/options/directives.ts';
 import type { Machine } from '../../platforms/sim/machine.ts';
@@ -30,6 +37,8 @@ type Format = 'rdb' | 'aof';
 type Source = Uint8Array | Blob;
 
 export interface LocalOptions extends BrowserOptions {
+  /** The files of a multi-part AOF, in order. They are loaded instead of `rdb`. */
+  readonly aofParts?: readonly AofPart[] | undefined;
   /** The time at which the wall clock stands still. */
   readonly clockMs?: number;
   /** Returns the time at which it stands once an AOF is loaded, before anything can expire. */
@@ -87,7 +96,10 @@ export class LocalServer {
     useFallbackLoader(() => {
       throw new LuaError(policyText, 0);
     });
-    const { rdb } = options;
+    const { aofParts, rdb } = options;
+    const aofArgs = [...args, directiveArgument('appendonly', true)];
+    if (aofParts !== undefined)
+      return new LocalServer(options, 'aof').#loadParts(aofParts, aofArgs);
     const source = rdb instanceof ArrayBuffer ? new Uint8Array(rdb) : rdb;
     if (source === undefined) {
       const local = new LocalServer(options, 'rdb');
@@ -100,10 +112,7 @@ export class LocalServer {
       if (!(await hasCommandAt(source, sizeOf(source) - local.file.unreadBytes))) return local;
       local.end(new Error('The file is an AOF'));
     }
-    return new LocalServer(options, 'aof').#load(source, [
-      ...args,
-      directiveArgument('appendonly', true),
-    ]);
+    return new LocalServer(options, 'aof').#load(source, aofArgs);
   }
 
   /** Throws once the server has ended. */
@@ -149,7 +158,8 @@ export class LocalServer {
     const { file } = this;
     await this.#write(source, paths[file.format]);
     await this.#launch(args);
-    const loadedBytes = file.format === 'aof' ? this.#dropAof() : this.server.loading.loadedBytes;
+    const loadedBytes =
+      file.format === 'aof' ? this.#dropAof([paths.aof.slice(1)]) : this.server.loading.loadedBytes;
     // The position in a file that is compressed as a whole counts the decompressed bytes.
     const isCompressed =
       file.format === 'rdb' && !/^(?:REDIS|VALKEY)/.test(await textAt(source, 0));
@@ -158,16 +168,47 @@ export class LocalServer {
     return this;
   }
 
-  /** Returns the size of the loaded file, from which the loader has cut an incomplete end. */
-  #dropAof(): number {
+  async #loadParts(parts: readonly AofPart[], args: readonly string[]): Promise<this> {
+    const listed = parts.map(
+      ({ file, isBase }, i): LogFile => ({
+        name: byteText(file.name),
+        sequence: i + 1,
+        role: isBase ? 'b' : 'i',
+      }),
+    );
+    // The server appends only to this file, so the sizes of the others show what it has cut off.
+    const own: LogFile = { name: 'starling-browser.aof', sequence: parts.length + 1, role: 'i' };
+    const manifest = formatManifest({
+      ...emptyManifest,
+      base: listed.find(({ role }) => role === 'b'),
+      increments: [...listed.filter(({ role }) => role === 'i'), own],
+    });
+    this.#machine.disk.mkdir(aofDirectory);
+    await this.#write(latin1Bytes(manifest), `${aofDirectory}${paths.aof}.manifest`);
+    for (const [i, { name }] of [...listed, own].entries()) {
+      await this.#write(parts[i]?.file ?? new Uint8Array(0), `${aofDirectory}/${name}`);
+    }
+    await this.#launch(args);
+    const totalBytes = parts.reduce((sum, { file }) => sum + file.size, 0);
+    this.file.unreadBytes = totalBytes - this.#dropAof(listed.map(({ name }) => name));
+    return this;
+  }
+
+  /** Returns the size of the loaded files, from which the loader has cut an incomplete end. */
+  #dropAof(loaded: readonly string[]): number {
     const { server } = this;
     const { disk } = this.#machine;
     server.event(() => new OwnRequests(server).run('CONFIG', 'SET', 'appendonly', 'no'));
-    const [stat, names] = [disk.stat(aofDirectory + paths.aof), disk.readDirectory(aofDirectory)];
-    const isMoved = !(stat instanceof Failure || names instanceof Failure);
-    assert(isMoved, 'browser: the loader moves a single-file AOF into a directory');
+    let sizeBytes = 0;
+    for (const name of loaded) {
+      const stat = disk.stat(`${aofDirectory}/${name}`);
+      assert(!(stat instanceof Failure), 'browser: a loaded AOF is in its directory');
+      sizeBytes += stat.sizeBytes;
+    }
+    const names = disk.readDirectory(aofDirectory);
+    assert(!(names instanceof Failure), 'browser: a loaded AOF has a directory');
     for (const name of names) this.#delete(`${aofDirectory}/${name}`);
-    return stat.sizeBytes;
+    return sizeBytes;
   }
 
   async #write(source: Source, path: string): Promise<void> {
@@ -191,9 +232,10 @@ export class LocalServer {
   }
 
   #launch(args: readonly string[]): Promise<void> {
-    const { clockMs, clockMsAfterAof, modules, onProgress, rdb } = this.#options;
+    const { aofParts, clockMs, clockMsAfterAof, modules, onProgress, rdb } = this.#options;
+    const hasData = Boolean(aofParts ?? rdb);
     const report = (server: Server): void => {
-      if (this.#server !== undefined || !rdb) return;
+      if (this.#server !== undefined || !hasData) return;
       const { loadedBytes, totalBytes } = server.loading;
       const share = totalBytes === 0 ? 0 : loadedBytes / totalBytes;
       // An exception of the application must not end the server.
@@ -205,7 +247,7 @@ export class LocalServer {
       const options = {
         args,
         modules: modules ?? [],
-        beginsEmpty: () => !rdb,
+        beginsEmpty: () => !hasData,
         prepared: (server: Server) => {
           server.engine.time.isStopped = clockMs !== undefined;
           report(server);
@@ -221,7 +263,7 @@ export class LocalServer {
             this.#loop.fixedMs = clockMsAfterAof(server);
           }
           this.#server = server;
-          if (rdb) queueMicrotask(() => onProgress?.(1));
+          if (hasData) queueMicrotask(() => onProgress?.(1));
           resolve();
         },
       };

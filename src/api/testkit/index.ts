@@ -250,6 +250,7 @@ export interface RunningServer extends RunningNode {
    *
    * - an object of values (see `Value`), such as `{ 'user:1': { name: 'Ada' }, visits: 41 }`;
    * - an RDB file or a single-file AOF, as a path such as `'fixtures/dump.rdb'` or as bytes;
+   * - the directory of a multi-part AOF, such as `'fixtures/appendonlydir'`;
    * - the URL of a running server, such as `'redis://localhost:6379'`. Its data is fetched through
    *   replication and is not modified.
    *

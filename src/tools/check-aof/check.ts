@@ -14,7 +14,11 @@
 import { dirname } from 'node:path';
 import { likelyCause } from '../../database/persistence/aof/command-prefix.ts';
 import { errorLines } from '../../database/persistence/aof/directory.ts';
-import { type Manifest, parseManifest } from '../../database/persistence/aof/manifest.ts';
+import {
+  emptinessError,
+  type Manifest,
+  parseManifest,
+} from '../../database/persistence/aof/manifest.ts';
 import { signatures } from '../../database/persistence/rdb/types.ts';
 import { RdbCheck } from '../check-rdb/check.ts';
 import { messageOf } from '../failure.ts';
@@ -120,6 +124,8 @@ export class Checker {
       print(`Start to check BASE AOF (${isRdb ? 'RDB' : 'RESP'} format).`);
       const isLast = increments.length === 0;
       const outcome = this.#checkFile({ name: base.name, path: filePath, isLast, isRdb });
+      const error = outcome === 'empty' ? emptinessError(base, 0) : undefined;
+      if (error !== undefined) this.#stop(error);
       this.#report(outcome, 'BASE AOF', base.name);
     }
     if (increments.length > 0) print('Start to check INCR files.');

@@ -3,6 +3,8 @@
  * invalid input leaves the server unchanged.
  */
 
+import { statSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { isUint8Array } from 'node:util/types';
 import { unicodeText } from '../../../common/base/byte-text.ts';
 import { RdbReader } from '../../../database/persistence/rdb/rdb-reader.ts';
@@ -13,7 +15,7 @@ import type { Server } from '../../../server/server.ts';
 import type { Keyspace } from '../../../storage/keyspace/keyspace.ts';
 import { addressText } from '../../../tools/client/address.ts';
 import type { Data, LoadOptions, LoadSource } from '../index.ts';
-import { rdbOfAof } from './aof.ts';
+import { type Aof, aofIn, rdbOfAof, singleFileAof } from './aof.ts';
 import { changed, type Holder, inEvent, keyspaceFor, type Turns } from './change.ts';
 import { emptyKeyspaceFor } from './fork.ts';
 import { fileBytes, reasonOf, serverBytes, serverOf } from './sources.ts';
@@ -104,7 +106,15 @@ function takeFile(holder: Target, file: Uint8Array | string | URL, origin: Origi
     const [piece] = from(at);
     return piece !== undefined && beginsAof(piece.subarray(0, aofHeadBytes));
   };
+  const readAof = async (into: Keyspace, aof: Aof): Promise<Contents> => {
+    const temporary = await holder.startTemporary();
+    const rdb = await rdbOfAof(temporary, aof).finally(() => temporary.close());
+    return read(into, [rdb], turns);
+  };
   const fill = async (into: Keyspace): Promise<Contents> => {
+    if (!isUint8Array(file) && statSync(file, { throwIfNoEntry: false })?.isDirectory()) {
+      return readAof(into, aofIn(typeof file === 'string' ? file : fileURLToPath(file)));
+    }
     if (!hasCommandAt(0)) {
       const contents = await read(into, from(0), turns);
       if (!hasCommandAt(contents.sizeBytes)) {
@@ -116,9 +126,7 @@ function takeFile(holder: Target, file: Uint8Array | string | URL, origin: Origi
       }
       into.become(emptyKeyspaceFor(holder.server));
     }
-    const temporary = await holder.startTemporary();
-    const rdb = await rdbOfAof(temporary, from(0)).finally(() => temporary.close());
-    return read(into, [rdb], turns);
+    return readAof(into, singleFileAof(from(0)));
   };
   return take(holder, fill, origin);
 }

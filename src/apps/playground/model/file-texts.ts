@@ -42,15 +42,19 @@ export function originText({ clockMs, format, head, modifiedMs }: LoadedFile): s
 }
 
 /** Returns what was left out or may be wrong, or ''. */
-export function warningText(loaded: LoadedFile, { ignored, is }: Selection): string {
+export function warningText(loaded: LoadedFile, { ignored, is, parts }: Selection): string {
   const { clockMs, expiredKeys, format, head, modifiedMs, unreadBytes } = loaded;
-  const tail = `Left out the last ${bytes(unreadBytes)} of the file`;
+  const last = parts?.findLast(({ file }) => file.size > 0)?.file.name ?? 'the file';
+  const tail = `Left out the last ${bytes(unreadBytes)} of ${last}`;
+  const emptyBase = parts?.find(({ file, isBase }) => isBase && file.size === 0)?.file.name;
   const isRenamedBase = is === 'single file' && head.isAofBase && format === 'rdb';
   const isClockEstimated = format === 'aof' && modifiedMs - clockMs >= 1000;
   const warnings = [
     expiredKeys > 0 && `Left out ${keysOf(expiredKeys)} that had already expired at that time.`,
     unreadBytes > 0 && format === 'aof' && `${tail}: an incomplete command or transaction.`,
     unreadBytes > 0 && format === 'rdb' && `${tail}, which follow the end of the snapshot.`,
+    emptyBase !== undefined &&
+      `${emptyBase} is empty. Unless the database was empty when it was written, keys are missing.`,
     ignored.length > 0 && `Left out ${ignored.join(', ')}, which the manifest does not use.`,
     (is === 'only a base' || isRenamedBase) &&
       'This is only the base of an AOF. For the later writes, choose all files of its directory.',
@@ -68,7 +72,10 @@ export function memoryNote(file: LoadedFile | undefined): string {
 }
 
 /** `message` is the error of the server's start. */
-export function failureText(name: string, message: string): string {
+export function failureText({ file, parts = [] }: Selection, message: string): string {
+  // The name of a base can be the start of the other names, so the longest one counts.
+  const names = parts.map((part) => part.file.name).sort((a, b) => b.length - a.length);
+  const name = names.find((one) => message.includes(one)) ?? file.name;
   const [, cause] = /^The database could not be opened: (.*)/s.exec(message) ?? [];
   if (cause === undefined) return `${name} could not be opened. ${message}`;
   if (cause.includes('Wrong signature')) return `${name} is not an RDB file or an AOF.`;

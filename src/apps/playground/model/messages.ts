@@ -2,7 +2,9 @@
  * The messages between the page and its workers. Each worker runs either one database or one
  * deployment, so the page can end either by terminating its worker, even during an endless script.
  */
+
 import type { Reply } from '../../../common/replies/reply.ts';
+import type { AofPart } from '../../../host/data-file.ts';
 import type { RunName } from './catalog.ts';
 import type { Action, Recording } from './recording.ts';
 import type { Signal } from './signals.ts';
@@ -12,8 +14,8 @@ export type Caller = 'prompt' | 'browser';
 
 export type DatabaseRequest =
   | { readonly is: 'select'; readonly files: readonly File[] }
-  /** Without a file, the database gets the sample data. */
-  | { readonly is: 'open'; readonly file: File | undefined }
+  /** Without a selection, the database gets the sample data. */
+  | { readonly is: 'open'; readonly selection: Selection | undefined }
   | {
       readonly is: 'run';
       readonly caller: Caller;
@@ -35,8 +37,9 @@ export type KeptRun = Pick<Frame, 'isPlaying' | 'recording' | 'speed'>;
 export type Request = DatabaseRequest | DeploymentRequest;
 
 export interface Selection {
-  /** The chosen file, or the parts of an AOF, joined. */
+  /** The chosen file. For a multi-part AOF, it has the name, size, date and start of the whole. */
   readonly file: File;
+  readonly parts?: readonly AofPart[];
   readonly is: 'single file' | 'listed parts' | 'unlisted parts' | 'only a base';
   /** The names of chosen data files that the manifest does not list. */
   readonly ignored: readonly string[];

@@ -75,7 +75,7 @@ export function useDatabase(): DatabaseState {
       if (typeof selection === 'string') throw new Error(selection);
       const file = selection?.file;
       setLoading(file && { file, share: 0 });
-      adopt(link, await openIn(link, file), selection);
+      adopt(link, await openIn(link, selection), selection);
     };
     load().catch((error: unknown) => {
       if (link !== links.next) return;
@@ -88,13 +88,14 @@ export function useDatabase(): DatabaseState {
 }
 
 /** Rejects with a text for the visitor. */
-async function openIn(link: WorkerLink, file: File | undefined): Promise<Opened> {
+async function openIn(link: WorkerLink, selection: Selection | undefined): Promise<Opened> {
+  const file = selection?.file;
   if (file !== undefined && file.size > fileBytesMax) {
     const sizes = `${bytes(file.size)}, and the playground opens at most ${bytes(fileBytesMax)}`;
     throw new Error(`${file.name} is too large: it has ${sizes}. Load it into a server instead.`);
   }
-  return link.ask({ is: 'open', file }).catch(async (error: unknown) => {
-    throw file ? new Error(await failureOf(file, textOf(error))) : error;
+  return link.ask({ is: 'open', selection }).catch(async (error: unknown) => {
+    throw selection ? new Error(await failureOf(selection, textOf(error))) : error;
   });
 }
 
@@ -107,8 +108,9 @@ async function isGzip(file: File): Promise<boolean> {
   return first === 0x1f && second === 0x8b;
 }
 
-async function failureOf(file: File, message: string): Promise<string> {
-  const { name } = file;
-  if (await isGzip(file)) return `${name} is compressed with gzip. Unpack it first, with gunzip.`;
-  return failureText(name, message);
+async function failureOf(selection: Selection, message: string): Promise<string> {
+  const { file } = selection.parts?.[0] ?? selection;
+  const advice = 'Unpack it first, with gunzip.';
+  if (await isGzip(file)) return `${file.name} is compressed with gzip. ${advice}`;
+  return failureText(selection, message);
 }

@@ -1,11 +1,14 @@
 /**
- * Since Redis 7, an AOF is a base file and incremental files. Joined, they form a single AOF.
+ * Since Redis 7, an AOF is a base file and incremental files. This finds them and their order among
+ * the chosen files. The server's loader checks their contents.
  *
  * (1) Only the manifest knows all parts. Without it, the names give their order, but a missing
  *     first or last incremental file cannot be noticed.
  */
+
 import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
 import { loadedFiles, parseManifest } from '../../../database/persistence/aof/manifest.ts';
+import type { AofPart } from '../../../host/data-file.ts';
 import type { Selection } from '../model/messages.ts';
 
 const partPattern = /^(.*)\.(\d+)\.(base\.(?:rdb|aof)|incr\.aof)$/;
@@ -42,12 +45,11 @@ async function byManifest(manifest: File, files: readonly File[]): Promise<Selec
   }
   const parts = names.flatMap((name) => chosen.get(name) ?? []);
   const ignored = files.filter((file) => hasData(file) && !parts.includes(file));
-  const file = await joined(parts, manifest.name.replace(/\.manifest$/, ''));
-  if (typeof file === 'string') return file;
-  return { file, is: 'listed parts', ignored: ignored.map(({ name }) => name) };
+  const whole = wholeOf(parts, manifest.name.replace(/\.manifest$/, ''), parsed.base !== undefined);
+  return { ...whole, is: 'listed parts', ignored: ignored.map(({ name }) => name) };
 }
 
-async function byNames(files: readonly File[]): Promise<Selection | string> {
+function byNames(files: readonly File[]): Selection | string {
   const parts = files.flatMap((file) => {
     const [, log, sequence, role] = partPattern.exec(file.name) ?? [];
     return log === undefined ? [] : { file, log, sequence: +sequence, isBase: role !== 'incr.aof' };
@@ -65,8 +67,7 @@ async function byNames(files: readonly File[]): Promise<Selection | string> {
   if (!isOneLog || files.filter(hasData).length > parts.length) return advice;
   if (increments.length === 0) return { file: bases[0].file, is: 'only a base', ignored: [] };
   const ordered = [...bases, ...increments].map(({ file }) => file);
-  const file = await joined(ordered, bases[0].log);
-  return typeof file === 'string' ? file : { file, is: 'unlisted parts', ignored: [] };
+  return { ...wholeOf(ordered, bases[0].log, true), is: 'unlisted parts', ignored: [] };
 }
 
 function hasData(file: File): boolean {
@@ -77,17 +78,9 @@ function isIncrement({ name }: File): boolean {
   return renamedIncrementPattern.test(name);
 }
 
-/**
- * The result's modification time is that of the last write. A part that is cut off is refused,
- * unless it is the last, because its last command would swallow the next part.
- */
-async function joined(parts: File[], name: string): Promise<File | string> {
-  const filled = parts.filter(({ size }) => size > 0);
-  for (const part of parts.slice(0, -1).filter(({ size }) => size > 0)) {
-    const isCommands = isIncrement(part) || /^[*#]/.test(await part.slice(0, 1).text());
-    const isWhole = !isCommands || (await part.slice(-2).text()) === '\r\n';
-    if (!isWhole) return `The AOF was not loaded, because ${part.name} ends within a command.`;
-  }
-  const { lastModified } = filled.at(-1) ?? parts[0];
-  return new File(parts, name, { lastModified });
+/** The modification time of the whole is that of the last write. */
+function wholeOf(files: File[], name: string, hasBase: boolean): { file: File; parts: AofPart[] } {
+  const { lastModified } = files.findLast(({ size }) => size > 0) ?? files[0];
+  const parts = files.map((file, i) => ({ file, isBase: hasBase && i === 0 }));
+  return { file: new File(files, name, { lastModified }), parts };
 }

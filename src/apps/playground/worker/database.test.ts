@@ -38,7 +38,9 @@ async function openFiles(t: TestContext, ...files: File[]) {
   if (typeof selection === 'string') throw new Error(selection);
   const database = new Database(() => {});
   t.after(() => database.close());
-  const { keys, loaded } = await database.open(selection.file);
+  const { keys, loaded } = await database.open(selection).catch((error: Error) => {
+    throw new Error(failureText(selection, error.message));
+  });
   assert.ok(loaded !== undefined);
   const run: MeasureOptions['run'] = (commands) =>
     database.run(
@@ -125,13 +127,7 @@ test('the files of an AOF are put in order, and other selections are refused', a
   wrong.push('a.2.incr_1.aof', 'a.2.incr.aof.1', 'a.2.incr.aof.txt');
   wrong.push('a.1.base.rdb a.1.incr.aof a.2.incr.aof.txt', 'A.1.INCR.AOF', 'a.1.incr');
   assert.deepEqual(new Set(await Promise.all(wrong.map(order))), new Set(['refused']));
-  const [base, cut, last] = ['a.1.base.rdb', 'a.1.incr.aof', 'a.2.incr.aof'].map((name) =>
-    fileOf(name, [name.endsWith('.rdb') ? 'REDIS' : '*1']),
-  );
-  assert.match(String(await selectionOf([base, cut, last])), /a.1.incr.aof ends within a command/);
-  const cutBase = fileOf('a.1.base.aof', ['*1']);
-  const empty = fileOf(cut.name, []);
-  assert.match(String(await selectionOf([cutBase, empty])), /a.1.base.aof ends within a command/);
+  const base = fileOf('a.1.base.rdb', ['REDIS']);
   const manifest = fileOf('a.manifest', ['file a.1.base.rdb seq 1 type b\n']);
   assert.equal(typeof (await selectionOf([manifest, base])), 'object');
   assert.match(String(await selectionOf([manifest, base, fileOf(base.name)])), /^Choose one/);
@@ -163,6 +159,30 @@ slowTest('a part of an AOF that is missing, or may be, is reported', async (t) =
   }
 });
 
+slowTest('each file of an AOF is checked by the loader, and a damaged one is named', async (t) => {
+  const rdb = await dumpOf('SET first 1', 'SET second 2');
+  const [set, multi] = [command('SET k v'), command('MULTI')];
+  const cases = [
+    ['rdb', [rdb], [set], [set], /^3 $/],
+    ['rdb', [rdb], [], [], /^2 $/],
+    ['rdb', [], [set], [set], /a.1.base.rdb is damaged.* is empty/],
+    ['aof', [], [set], [set], /^1 a.1.base.aof is empty/],
+    ['rdb', [rdb.subarray(0, -15)], [set], [set], /a.1.base.rdb is damaged.*Unexpected EOF/],
+    ['aof', [set, '*1\r\n'], [set], [], /a.1.base.aof is damaged.*incomplete command/],
+    ['rdb', [rdb], [set, '*3\r\n$3\r\nSET\r\n'], [set], /a.1.incr.aof is damaged/],
+    ['rdb', [rdb], [multi, set], [set], /a.1.incr.aof is damaged/],
+    ['rdb', [rdb], [set], ['junk\r\n', set], /a.2.incr.aof is damaged/],
+    ['rdb', [rdb], [set, '*3\r\n'], [], /^3 Left out the last 4 B of a.1.incr.aof: an incomplete/],
+  ] as const;
+  for (const [format, base, first, second, expected] of cases) {
+    const names = [`a.1.base.${format}`, 'a.1.incr.aof', 'a.2.incr.aof'];
+    const files = [base, first, second].map((parts, i) => fileOf(names[i], [...parts]));
+    const lines = names.map((name, i) => `file ${name} seq ${i || 1} type ${i ? 'i' : 'b'}\n`);
+    const opened = openFiles(t, fileOf('a.manifest', lines), ...files);
+    assert.match(await opened.then(({ keys, warning }) => `${keys} ${warning}`, String), expected);
+  }
+});
+
 test('an unknown module is named, and its file is not called damaged', async (t) => {
   const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
   const id = [...'graphdata'].reduce((sum, it) => 64n * sum + BigInt(alphabet.indexOf(it)), 0n);
@@ -171,9 +191,9 @@ test('an unknown module is named, and its file is not called damaged', async (t)
   const start = Buffer.from('REDIS0011\xfe\x00\x07\x01g\x81', 'latin1');
   const end = Buffer.from(`\x00\xff${'\x00'.repeat(8)}`, 'latin1');
   const message = await open(t, start, idBytes, end).then(String, (error) => error.message);
-  assert.match(failureText('f', message), /^f has a key of the module type "graphdata" \(RedisG/);
+  assert.match(message, /^f has a key of the module type "graphdata" \(RedisG/);
   const inAof = await open(t, encodeRequest(['GRAPH.QUERY', 'g'])).then(String, (it) => it.message);
-  assert.match(failureText('f', inAof), /^f has the command GRAPH.QUERY/);
+  assert.match(inAof, /^f has the command GRAPH.QUERY/);
 });
 
 test('a user who may not read all keys learns what the analysis needs', async (t) => {

@@ -8,7 +8,7 @@ import { starlingVersion } from '../../../database/engine/version.ts';
 import { CommandQueue } from '../../../server/services/console/command-queue.ts';
 import { forbidden } from '../../../server/services/console/forbidden.ts';
 import { RemoteClient } from '../../../server/services/console/remote-client.ts';
-import type { Caller, Notice, Opened } from '../model/messages.ts';
+import type { Caller, Notice, Opened, Selection } from '../model/messages.ts';
 import { sampleCommands } from '../model/samples.ts';
 import { aofClockMs } from './aof-clock.ts';
 import { readFileHead } from './file-head.ts';
@@ -25,13 +25,15 @@ export class Database {
     this.#notify = notify;
   }
 
-  async open(file: File | undefined): Promise<Opened> {
+  async open(selection: Selection | undefined): Promise<Opened> {
+    const file = selection?.file;
     const onProgress = (share: number): void => this.#notify({ is: 'progress', share });
     const head = file && (await readFileHead(file));
     const savedMs = head?.savedMs ?? 0;
     const modifiedMs = Math.max(savedMs, file?.lastModified ?? 0);
-    const options: LocalOptions | undefined = file && {
-      rdb: file,
+    const options: LocalOptions | undefined = selection && {
+      rdb: selection.file,
+      aofParts: selection.parts,
       clockMs: savedMs || modifiedMs,
       clockMsAfterAof: ({ engine }) => aofClockMs(engine.keyspace, modifiedMs),
       onProgress,

@@ -18,7 +18,7 @@ async function serve(request: Request): Promise<unknown> {
     case 'select':
       return selectionOf(request.files);
     case 'open':
-      return database.open(request.file);
+      return database.open(request.selection);
     case 'run':
       return database.run(request.caller, request.commands, request.stringBytes);
     default:

@@ -398,8 +398,8 @@ export class FileLoader {
     if (mayTruncate && !this.#isLast) {
       // Do not truncate this file, because later files contain data. If it were truncated, the next
       // start would load all files without noticing that writes are missing in the middle.
-      log('warning', `The append only file ${this.#name} ends with an incomplete command.`);
       log('warning', 'Fatal error: the truncated file is not the last file');
+      log('warning', `The append only file ${this.#name} ends with an incomplete command.`);
       this.#finish('failed');
       return;
     }

@@ -12,7 +12,7 @@ import { assert } from '../../../common/base/assert.ts';
 import { Crc64 } from '../../../common/base/crc64.ts';
 import { checksumBase, checksumRange } from './file-checksum.ts';
 import { FileLoader, type FileOutcome, type LoaderHost, lengthUnknown } from './file-loader.ts';
-import { type LogFile, loadedFiles, type Manifest } from './manifest.ts';
+import { emptinessError, type LogFile, loadedFiles, type Manifest } from './manifest.ts';
 import { contentsChecksum, type ResumePoint } from './resume-point.ts';
 
 /** `none`: there is no AOF. `empty`: all of its files are empty. */
@@ -69,13 +69,19 @@ export class LogLoader {
     this.#load(0);
   }
 
-  /** Reads the size of each file. Returns false if one is missing or inaccessible. */
+  /** Reads the size of each file. Returns false if one is missing, inaccessible or emptied. */
   #measure(): boolean {
     const { disk, log } = this.#host;
-    for (const { name } of this.#files) {
+    for (const file of this.#files) {
+      const { name } = file;
       const stat = disk.statNow(`${this.#directory}/${name}`);
       if (!('sizeBytes' in stat)) {
         log('warning', lengthUnknown(name, stat));
+        return false;
+      }
+      const error = emptinessError(file, stat.sizeBytes);
+      if (error !== undefined) {
+        log('warning', error);
         return false;
       }
       this.#sizes.push(stat.sizeBytes);

@@ -126,6 +126,12 @@ export function loadedFiles({ base, increments }: Manifest): LogFile[] {
   return base === undefined ? [...increments] : [base, ...increments];
 }
 
+/** Returns an error if a file has lost its data. Even without keys, an RDB file has a header. */
+export function emptinessError({ name, role }: LogFile, sizeBytes: number): string | undefined {
+  if (sizeBytes > 0 || role !== 'b' || !name.endsWith('.base.rdb')) return undefined;
+  return `The RDB base file ${name} is empty, so its keys are missing. Restore it from a backup.`;
+}
+
 export function lastIncrement({ increments }: Manifest): LogFile | undefined {
   return increments.at(-1);
 }

@@ -75,6 +75,16 @@ test('a missing manifest prevents start-up if the files allow several', () => {
   assert.deepEqual(server.content(increment), before);
 });
 
+test('an emptied RDB base prevents start-up, and the log names it', () => {
+  const { platform, server } = withBalance();
+  platform.disk.unlinkNow(base);
+  putFile(platform, base, new Uint8Array(0));
+  server.machine.stop();
+  server.start(on);
+  assert(!server.isReady());
+  assert.match(server.machine.lines.join(''), /appendonly\.aof\.1\.base\.rdb is empty/);
+});
+
 test('a kill during an fsync loses no acknowledged write', () => {
   for (const rewrites of [false, true]) {
     const server = new SimServer(2);
