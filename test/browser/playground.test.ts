@@ -227,6 +227,45 @@ test('the guide keeps up with the clock, a step back and a reload', { skip }, as
   await guide.getByText('the guide ends here').waitFor();
 });
 
+test('a link outlasts a step back, and the page says when it is left', { skip }, async (t) => {
+  const actions = [
+    [0, 'command', 'node-2', 'ECHO before'],
+    [50, 'power', 'node-2'],
+  ];
+  actions.push([100, 'start', 'node-2'], [1000, 'command', 'node-2', 'ECHO after']);
+  const link = new URLSearchParams({ run: JSON.stringify([20_000, 'unknown', ...actions]) });
+  const page = await openPlayground(t, `replicas?${link}`);
+  await page.getByRole('log').getByText('"after"').waitFor();
+  await click(page, 'Step back');
+  await page.getByRole('button', { name: 'Run clock' }).waitFor();
+  await click(page, 'Skip to the end');
+  await page.getByText('The replay has ended').waitFor();
+  assert.match(await page.getByRole('timer').innerText(), /^20\.00 s/);
+  await run(page, 'ECHO mine');
+  await page.reload();
+  await page.getByText("You have left the link's run").waitFor();
+  await click(page, 'Replay the link');
+  await page.getByText('Replaying a link').waitFor();
+  assert.doesNotMatch(await page.getByRole('log').innerText(), /mine/);
+});
+
+test('the files of an AOF are loaded, and an emptied base is named', { skip }, async (t) => {
+  const page = await openPlayground(t, 'keys');
+  const choose = (base: Buffer): Promise<void> =>
+    page.locator('input[type=file]').setInputFiles([
+      { name: 'a.1.base.rdb', mimeType: '', buffer: base },
+      {
+        name: 'a.1.incr.aof',
+        mimeType: '',
+        buffer: Buffer.from('*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n'),
+      },
+    ]);
+  await choose(Buffer.alloc(0));
+  await page.getByText('The RDB base file a.1.base.rdb is empty').waitFor();
+  await choose(Buffer.from(`REDIS0009\xfe\0\0\x01k\x011\xff${'\0'.repeat(8)}`, 'latin1'));
+  await page.getByText('Loaded 2 keys').waitFor();
+});
+
 test('the fault buttons are in sight below the tallest drawing', { skip }, async (t) => {
   const page = await openPlayground(t, 'cluster');
   const box = await page.getByRole('button', { name: 'Kill' }).boundingBox();

@@ -120,6 +120,7 @@ export class Deployment {
     const isMove = fault === 'cut' || fault === 'heal';
     const isDone = isMove ? this.#move(machine, fault === 'cut') : node && change(node, fault);
     if (isDone) this.log.addFault(this.nowMs, name, fault);
+    if (isDone && node !== undefined && fault === 'start') this.operator.disconnect(node);
   }
 
   #sent(from: Machine, to: Machine, bytes: Uint8Array): void {

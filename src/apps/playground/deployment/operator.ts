@@ -75,6 +75,16 @@ export class Operator {
     return () => received;
   }
 
+  /** Call it when a node starts. After a power failure, nothing has closed the old connections. */
+  disconnect(node: SimNode): void {
+    const { name } = node.machine;
+    for (const [id, link] of this.#links) if (id.startsWith(`${name} `)) link.close();
+    for (const purpose of Object.keys(feedCommands)) {
+      if (this.#feeds.get(`${name} ${purpose}`)?.isOpen) this.#add(node, '', closed(purpose));
+    }
+    this.#closeFeeds(node);
+  }
+
   #add({ machine }: SimNode, line: string, reply: Reply | undefined): Exchange {
     const exchange = { number: ++this.#count, prompt: machine.name, line, reply };
     this.exchanges = withEntry(this.exchanges, exchange);

@@ -143,6 +143,25 @@ slowTest('SUBSCRIBE and MONITOR show their messages, until RESET', async () => {
   assert.match(send('node-2', 'SHUTDOWN NOSAVE'), /connection for subscriptions was closed/);
 });
 
+slowTest('the first command to a restarted node runs, however the node stopped', async () => {
+  for (const fault of ['power', 'kill'] as const) {
+    const session = await Session.start('replicas');
+    const send = (line: string): string => {
+      session.act(['command', 'node-1', line]);
+      pass(session, 200);
+      const { exchanges } = session.deployment.operator;
+      return String(replyLines(exchanges.findLast((it) => it.line === line)?.reply ?? null));
+    };
+    for (const downMs of [0, 0, 500]) {
+      session.act([fault, 'node-1']);
+      pass(session, downMs);
+      session.act(['start', 'node-1']);
+      assert.match(send('ROLE'), /"master"/);
+      assert.match(send('SUBSCRIBE news'), /"subscribe"/);
+    }
+  }
+});
+
 test('a link is refused unless the page could have made it', () => {
   assert.deepEqual(readRecording('[20,"h",[10,"kill","node-1"]]')?.actions, [
     [10, 'kill', 'node-1'],

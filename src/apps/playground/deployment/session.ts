@@ -44,7 +44,7 @@ export class Session {
   readonly guide: Guide | undefined;
   replay: Frame['replay'] = 'none';
   readonly #actions: TimedAction[] = [];
-  readonly #replayed: Recording | undefined;
+  #replayed: Recording | undefined;
   readonly #stops: Stop[] = [];
 
   static async start(name: RunName, replayed?: Recording): Promise<Session> {
@@ -76,13 +76,25 @@ export class Session {
   /** Advances the virtual time by one step. Returns false if it should now stand still. */
   step(): boolean {
     const { deployment, guide } = this;
+    // After `resume`, actions may be due at once.
+    if (this.unfinished && !this.#continueReplay(this.unfinished)) return false;
     if (deployment.nowMs >= runMsMax) return false;
     deployment.step();
     const hasExplanation = guide?.check() === true;
     const hasEvent = deployment.log.hasEventAt(deployment.nowMs);
     if (hasExplanation || (hasEvent && guide === undefined)) this.#addStop();
-    if (this.replay !== 'running' || this.#replayed === undefined) return !hasExplanation;
-    return this.#continueReplay(this.#replayed);
+    return this.unfinished ? this.#continueReplay(this.unfinished) : !hasExplanation;
+  }
+
+  /** The recording that is being replayed, if any. */
+  get unfinished(): Recording | undefined {
+    return this.replay === 'running' ? this.#replayed : undefined;
+  }
+
+  /** Replays the rest of a recording that begins with this run. */
+  resume(recording: Recording): void {
+    this.#replayed = recording;
+    this.replay = 'running';
   }
 
   /** The run up to the previous stop, or undefined at the start; see (1). */

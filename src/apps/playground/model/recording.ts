@@ -34,6 +34,12 @@ export function recordingText({ actions, endMs, hash }: Recording): string {
   return JSON.stringify([endMs, hash, ...actions]);
 }
 
+/** Returns true if a run has the actions and the length of a link's. Its outcome may differ. */
+export function isRunOfLink({ actions, endMs }: Recording, link: string): boolean {
+  const linked = readRecording(link);
+  return linked?.endMs === endMs && JSON.stringify(linked.actions) === JSON.stringify(actions);
+}
+
 /** Returns undefined if the text is not a recording. */
 export function readRecording(text: string): Recording | undefined {
   let parsed: unknown;

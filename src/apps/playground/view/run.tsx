@@ -6,11 +6,11 @@ import { linkTo, noteInLink, textOf } from '../../console/view/hooks.ts';
 import { Failure, Loading } from '../../console/view/parts.tsx';
 import { deployments, entryOf, isScenario, type RunName } from '../model/catalog.ts';
 import type { DeploymentRequest, Exchange, Frame } from '../model/messages.ts';
-import { type Action, readRecording } from '../model/recording.ts';
-import { Counters, NodeControls, TimeControls } from './controls.tsx';
+import { type Action, isRunOfLink, readRecording } from '../model/recording.ts';
+import { Counters, isReplaying, NodeControls, TimeControls } from './controls.tsx';
 import { Drawing, Legend } from './drawing.tsx';
 import { GuidePanel, manualLink } from './guide.tsx';
-import { forgetRun, keptRun, useKeeping } from './kept-run.ts';
+import { keptRun, useKeeping } from './kept-run.ts';
 import { CommandPanel, EventPanel } from './panels.tsx';
 import { WorkerLink } from './worker-link.ts';
 
@@ -28,19 +28,15 @@ export interface RunProps {
   readonly docs: readonly CommandDoc[];
 }
 
-export function RunView({ docs, link, name }: RunProps): VNode {
-  const [attempt, setAttempt] = useState(0);
+export function RunView({ docs, name, ...props }: RunProps): VNode {
+  const [{ attempt, link }, setVisit] = useState({ attempt: 0, link: props.link });
   const startOver = (): void => {
     noteInLink(name, {});
-    setAttempt(attempt + 1);
+    setVisit({ attempt: attempt + 1, link: null });
   };
-  const { ask, exchanges, frame, problem, request } = useRun(
-    name,
-    attempt === 0 ? link : null,
-    attempt,
-  );
-  // The link must show its own run again, and not what the visitor had made of it.
-  useEffect(() => void (attempt > 0 && forgetRun(name, link)), [attempt]);
+  const { ask, exchanges, frame, problem, request } = useRun(name, link, attempt);
+  const hasLeft =
+    link !== null && frame && !isReplaying(frame) && !isRunOfLink(frame.recording, link);
   const [selected, setSelected] = useState('node-1');
   const act = (...action: Action): void => request({ is: 'act', action });
   return (
@@ -56,6 +52,14 @@ export function RunView({ docs, link, name }: RunProps): VNode {
           )}
           <section class="card stage" aria-label="Deployment">
             <TimeControls name={name} frame={frame} request={request} startOver={startOver} />
+            {hasLeft && (
+              <p class="bar replay">
+                <span role="status">You have left the link's run, and this is your own.</span>
+                <button type="button" onClick={() => setVisit({ attempt: attempt + 1, link })}>
+                  Replay the link
+                </button>
+              </p>
+            )}
             <Counters client={frame.client} />
             <Drawing frame={frame} selected={selected} select={setSelected} />
             <Legend frame={frame} />

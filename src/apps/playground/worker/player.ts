@@ -5,7 +5,7 @@
 import { Session } from '../deployment/session.ts';
 import type { RunName } from '../model/catalog.ts';
 import type { DeploymentRequest, Exchange, Frame, KeptRun, Notice } from '../model/messages.ts';
-import { type Action, stepMs } from '../model/recording.ts';
+import { type Action, type Recording, stepMs } from '../model/recording.ts';
 
 const frameMs = 80;
 /** While time stands still, a command may advance it this far to get its reply. */
@@ -15,6 +15,13 @@ const messageMs = 30;
 /** A run that is restored within this time appears at once, without frames of its past. */
 const unseenMsMax = 600;
 
+interface Restoring {
+  readonly isPlaying: boolean;
+  readonly startMs: number;
+  /** The link's recording, if a step back has interrupted its replay. */
+  readonly link: Recording | undefined;
+}
+
 export class Player {
   readonly #notify: (notice: Notice) => void;
   #session: Session | undefined;
@@ -23,7 +30,7 @@ export class Player {
   #isStoppedByVisitor = false;
   #isSkipping = false;
   /** Set while the session replays the visitor's own run. */
-  #restoring: { readonly isPlaying: boolean; readonly startMs: number } | undefined;
+  #restoring: Restoring | undefined;
   #speed = 1;
   /** The virtual time that is due but has not been simulated. */
   #dueMs = 0;
@@ -68,18 +75,21 @@ export class Player {
   }
 
   async #stepBack(): Promise<void> {
+    const link = this.#restoring ? this.#restoring.link : this.#session?.unfinished;
     // During a restore, the session lacks the later stops, but it can still be finished.
     while (this.#restoring !== undefined && this.#session?.replay === 'running')
       this.#session.step();
     const recording = this.#session?.before;
     if (this.#session === undefined || recording === undefined) return;
     this.#sendFrame(this.#session, 'restoring');
-    await this.#restore(this.#session.name, { recording, isPlaying: false, speed: this.#speed });
+    const kept = { recording, isPlaying: false, speed: this.#speed };
+    await this.#restore(this.#session.name, kept, link);
   }
 
-  async #restore(name: RunName, { isPlaying, recording, speed }: KeptRun): Promise<void> {
+  async #restore(name: RunName, kept: KeptRun, link?: Recording): Promise<void> {
+    const { isPlaying, recording, speed } = kept;
     clearTimeout(this.#timer);
-    this.#restoring = { isPlaying, startMs: performance.now() };
+    this.#restoring = { isPlaying, link, startMs: performance.now() };
     this.#session = await Session.start(name, recording);
     this.#speed = speed;
     this.#isSkipping = true;
@@ -88,12 +98,14 @@ export class Player {
 
   #endRestore(session: Session): void {
     if (this.#restoring === undefined || session.replay === 'running') return;
-    this.#isPlaying = this.#restoring.isPlaying;
+    const { isPlaying, link } = this.#restoring;
+    this.#isPlaying = isPlaying;
     this.#isSkipping = false;
     this.#restoring = undefined;
     this.#onRestored();
     // The visitor needs to know only if a new version of the page has changed the run.
     if (session.replay === 'same') session.replay = 'none';
+    if (link !== undefined) session.resume(link);
   }
 
   #act(session: Session, action: Action): void {
