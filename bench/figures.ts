@@ -118,7 +118,7 @@ function measure({ id, program: [name, ...args] }: Section): Measurement[] | und
 function writePages(results: string, out: string | undefined): void {
   const run = readRun(results);
   const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-  const page = [performancePage(run), read(published.sizing)].join('\n');
+  const page = performancePage(run);
   const all = [resultsPage(run), read(published.sizing), read(published.separate)].join('\n');
   const readme = withReadmeFigures(read(published.readme), run);
   writeFileSync(out ? join(out, 'results.md') : join(root, published.all), all);
