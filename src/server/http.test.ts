@@ -113,6 +113,26 @@ test('failed logins back off exponentially, until the right password is given', 
   assert.equal(visit.logIn('ann', 'secret'), 200);
 });
 
+test('a user learns what they may run at all, and with a given key', () => {
+  const visit = new BrowserSession();
+  const rules = 'on >secret ~user:* %R~log:* +@all -hdel (+hdel ~user:1 db=2)'.split(' ');
+  visit.client.ask('ACL', 'SETUSER', 'ann', ...rules, '-flushall');
+  visit.logIn('ann', 'secret');
+  const listed = new Set(visit.ask('/api/session').body.commands as string[]);
+  const names = ['set', 'eval', 'hdel', 'config|set', 'flushall'];
+  assert.deepEqual(
+    names.filter((name) => !listed.has(name)),
+    ['flushall'],
+  );
+  const lines = ['set user:1 v', 'set log:1 v', 'get log:1', 'hdel user:1 f', 'nosuch'];
+  const commands = lines.map((line) => line.split(' '));
+  const ask = (database: unknown) => visit.ask('/api/permissions', { commands, database });
+  assert.deepEqual(ask(0).body.allowed, [true, false, true, false, false]);
+  assert.deepEqual(ask(2).body.allowed, [true, false, true, true, false]);
+  assert.equal(ask(-1).status, 400);
+  assert.equal(visit.client.ask('EXISTS', 'user:1'), visit.client.ask('EXISTS', 'none'));
+});
+
 test('each request starts with a clean connection state', () => {
   const visit = new BrowserSession();
   visit.logIn();

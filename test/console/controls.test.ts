@@ -8,7 +8,7 @@ import type * as Api from 'starling';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import type * as Embedded from '../../src/api/embedded/index.ts';
 import { freePort } from '../system/ports.ts';
-import { scratchDirectory, startServer } from '../system/program.ts';
+import { Client, scratchDirectory, startServer } from '../system/program.ts';
 import { openConsole, openPage, type Page, skip, startConsole } from './browser.ts';
 import { confirm, fill, openElement, press } from './dialogs.ts';
 import { cli } from './redis-cli.ts';
@@ -161,7 +161,7 @@ test('a replica is promoted while its primary is down', { skip }, async (t) => {
   assert.match(await cli(port, 'ROLE'), /^"master"/);
 });
 
-test("a slow command's link leads to the clients, and a cluster names its node", {
+test("a slow command's link leads to its client, and a cluster names its node", {
   skip,
 }, async (t) => {
   const { startCluster } = (await import(packaged)) as typeof Api;
@@ -170,13 +170,22 @@ test("a slow command's link leads to the clients, and a cluster names its node",
   const [{ port }] = cluster.nodes;
   const httpPort = await freePort();
   await cli(port, `CONFIG SET http-port ${httpPort} http-console yes slowlog-log-slower-than 0`);
-  await cli(port, 'ECHO marker');
+  const clients = await Promise.all([1, 2, 3].map(() => Client.connect(t, port)));
+  for (const client of clients) await client.run('CLIENT', 'SETNAME', 'app');
+  await clients[1].run('ECHO', 'marker');
+  const id = await clients[1].run('CLIENT', 'ID');
   await cli(port, 'CONFIG SET slowlog-log-slower-than -1');
   const page = await openConsole(t, `http://127.0.0.1:${httpPort}/`, '#/commands?tab=slow');
   await page.getByText(`This shows only the node 127.0.0.1:${port}`).waitFor();
   await page.getByRole('row').filter({ hasText: 'marker' }).getByRole('button').click();
-  await page.getByRole('dialog').getByRole('link', { name: 'Clients' }).click();
-  await page.getByRole('table', { name: 'Clients' }).waitFor();
+  await page.getByRole('dialog').getByRole('link', { name: 'Show client' }).click();
+  const rows = page.getByRole('table', { name: 'Clients' }).getByRole('row', { name: 'app' });
+  await rows.getByRole('cell', { name: id, exact: true }).waitFor();
+  assert.equal(await rows.count(), 1);
+  await press(page, 'Show all clients');
+  await rows.nth(2).waitFor();
+  await page.getByRole('link', { name: 'Overview' }).click();
+  await page.getByText('slow commands cover only this node').waitFor();
 });
 
 test("an embedded database's console outlasts a restart of the application", {
@@ -250,27 +259,63 @@ test('a paste that ends during a visit to another view shows its effects', { ski
   assert.equal(await page.getByRole('log').locator('article').count(), 2);
 });
 
-test('a field is not added to a hash that has replaced the expired one', { skip }, async (t) => {
+test('an edit outlasts a renewed TTL, and a refused one keeps its text', { skip }, async (t) => {
   const { port, url } = await startConsole(t);
-  await cli(port, 'HSET h owner me');
+  await cli(port, 'HSETEX h FIELDS 1 owner me');
   await cli(port, 'EXPIRE h 1000');
   const page = await openConsole(t, url, '#/keys?key=h');
   await press(page, 'Add field…');
-  await fill(page, { Field: 'admin', Value: '1' });
+  await fill(page, { Field: 'admin', Value: 'typed' });
   await page.clock.setFixedTime(Date.now() + 2_000_000);
-  await cli(port, 'PERSIST h');
-  assert.match(await confirm(page, 'Add'), /has run out/);
+  await cli(port, 'HSET h owner other');
+  assert.match(await confirm(page, 'Add'), /changed by another client/);
   assert.equal(await cli(port, 'HLEN h'), '1');
+  await page.getByRole('cell', { name: 'other' }).waitFor();
+  await page.getByText('Your text is kept').waitFor();
+  await press(page, 'Add field…');
+  await press(page, 'Restore my text');
+  await page.clock.setFixedTime(Date.now() + 4_000_000);
+  await cli(port, 'EXPIRE h 5000');
+  assert.equal(await confirm(page, 'Add'), '');
+  assert.equal(await cli(port, 'HGET h admin'), '"typed"');
 });
 
-test('Delete spares a key that has replaced the expired one', { skip }, async (t) => {
+test('Delete spares a lock that another client has taken', { skip }, async (t) => {
   const { port, url } = await startConsole(t);
   await cli(port, 'SET lock mine EX 1000');
   const page = await openConsole(t, url, '#/keys?key=lock');
-  await page.getByRole('button', { name: 'Delete…' }).click();
-  await page.clock.setFixedTime(Date.now() + 2_000_000);
-  await cli(port, 'SET lock theirs');
-  await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
-  await page.getByText('has run out').waitFor();
-  assert.equal(await cli(port, 'GET lock'), '"theirs"');
+  await press(page, 'Delete…');
+  await cli(port, 'SET lock your KEEPTTL');
+  assert.match(await confirm(page, 'Delete'), /changed by another client/);
+  await page.locator('.value').getByText('your').waitFor();
+  await press(page, 'Delete…');
+  assert.equal(await confirm(page, 'Delete'), '');
+  assert.equal(await cli(port, 'EXISTS lock'), '0');
+});
+
+test('a user with key patterns edits their keys, also at maxmemory', { skip }, async (t) => {
+  const { port, url } = await startConsole(t);
+  await cli(port, 'MSET user:1 a log:1 entry');
+  await cli(port, 'RPUSH user:jobs first second');
+  await cli(port, ['EVAL', "redis.call('SET', 'user:ja', ('\\230\\151\\165'):rep(20000))", '0']);
+  await cli(port, 'ACL SETUSER default resetkeys ~user:* %R~log:*');
+  const page = await openConsole(t, url, '#/keys?key=user:1');
+  await press(page, 'Edit…');
+  await fill(page, { Value: 'b' });
+  assert.equal(await confirm(page, 'Save'), '');
+  await page.goto(`${url}#/keys?key=log:1`);
+  await page.locator('.value').getByText('entry').waitFor();
+  assert.equal(await page.getByRole('button', { name: '…' }).count(), 0);
+  await page.goto(`${url}#/keys?key=user:ja`);
+  await press(page, 'Next');
+  await page
+    .locator('.value')
+    .getByText(/^日{9077}$/)
+    .waitFor();
+  await cli(port, 'CONFIG SET maxmemory 1');
+  await page.goto(`${url}#/keys?key=user:jobs`);
+  await openElement(page, 'second');
+  await press(page, 'Remove…');
+  assert.equal(await confirm(page, 'Remove'), '');
+  assert.equal(await cli(port, 'LRANGE user:jobs 0 -1'), '"first"');
 });

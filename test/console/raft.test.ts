@@ -36,3 +36,17 @@ test('a group shows its members, elections and the loss of its majority', { skip
   await page.getByText(`${own.address} cannot reach a majority`).first().waitFor();
   await page.getByText(`${third.address} is the leader in term`).first().waitFor();
 });
+
+test("a killed leader's page no longer says that the group is serving", { skip }, async (t) => {
+  const [leader] = await startRaftGroup(t);
+  const page = await openConsole(t, leader.url, '#/topology');
+  const serving = page.getByText('The group is serving');
+  await serving.waitFor();
+  await kill(leader);
+  await page
+    .getByRole('alert')
+    .getByText(/not responding.*last read at/)
+    .waitFor();
+  await serving.waitFor({ state: 'detached' });
+  await page.getByText('safe to stop').first().waitFor({ state: 'hidden' });
+});

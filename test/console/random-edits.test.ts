@@ -244,6 +244,8 @@ class Trial {
     await this.#page.goto(`${this.#page.url().split('#')[0]}#/keys?${query}`);
     await this.#page.getByRole('heading', { name: tag }).waitFor();
     const { button, effect, isOfChosen } = await this.#begin(chosen);
+    const expiry = (): Promise<string> => cli(this.#nodes[0].port, ['PEXPIRETIME', this.#key]);
+    const shownExpiry = await expiry();
 
     const rival = this.#pick<Rival>([
       ...(['nothing', 'nothing', 'deletes the key'] as const),
@@ -261,11 +263,15 @@ class Trial {
     const move = this.#pick(['none', 'whole', button === 'Rename' ? 'whole' : 'half']);
     const finish = move === 'none' ? undefined : await this.#beginMove();
     if (move === 'whole') await finish?.();
+    // MIGRATE sends a relative TTL, so it can change the expiry time.
+    const isKeyChanged = rival !== 'nothing' || (await expiry()) !== shownExpiry;
     const error = await confirm(this.#page, button);
     if (move === 'half') await finish?.();
 
     const context = `seed ${seed}: ${button} on a ${kindName}; rival ${rival}; move: ${move}`;
-    const isStale = rival === 'deletes the key' || (rival === 'overwrites' && isOfChosen === true);
+    const isStale = ['Rename', 'Delete', 'Set'].includes(button)
+      ? isKeyChanged
+      : rival === 'deletes the key' || (rival === 'overwrites' && isOfChosen === true);
     assert.match(error, isStale ? /Nothing was written/ : /^$/, `${context}: ${error}`);
     for (const command of isStale ? [] : effect) await this.#onModel(command);
     for (const key of [this.#key, `${this.#key}+`]) {

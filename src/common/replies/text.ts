@@ -63,14 +63,19 @@ export function quotedText(bytes: string): string {
 
 /** Returns the display text as one truncated string, for titles and names. */
 export function shownText(bytes: string, lettersMax = 200): string {
-  const text = piecesOf(bytes.slice(0, lettersMax))
+  const text = piecesOf(startOf(bytes, lettersMax))
     .map((piece) => piece.text)
     .join('');
   return bytes.length > lettersMax ? `${text}…` : text;
 }
 
+/** Returns at most `bytesMax` bytes, and does not cut within a character. */
+export function startOf(bytes: string, bytesMax: number): string {
+  return bytes.length > bytesMax ? withoutHalfLetter(bytes.slice(0, bytesMax)) : bytes;
+}
+
 /** Removes an incomplete UTF-8 sequence from the end of a truncated string. */
-function withoutHalfLetter(bytes: string): string {
+export function withoutHalfLetter(bytes: string): string {
   for (let length = 1; length <= 3 && length <= bytes.length; length++) {
     const code = bytes.charCodeAt(bytes.length - length);
     if (code < 0x80) break;

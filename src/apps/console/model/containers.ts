@@ -49,8 +49,8 @@ export interface Container {
   /** The word for one element, such as `field`. */
   readonly noun: string;
   readonly sizeCommand: string;
-  /** Editing is offered only to users who may run this command. */
-  readonly writeCommand: string;
+  /** Each action is offered only to users who may run its command on the key. */
+  readonly needs: { readonly add: string; readonly edit?: string; readonly remove: string };
   /** Where the first page begins. */
   readonly start: string;
   /** The number of elements per page, if this type needs smaller pages than the default. */
@@ -65,6 +65,8 @@ export interface Container {
   readonly editFields: readonly string[];
   /** Absent if elements of this type cannot be edited. */
   readonly edit?: (key: string, old: Element, values: Words) => Change;
+  /** The preconditions that an element is as it was shown. */
+  unchanged(key: string, element: Element): Basis[];
   remove(key: string, element: Element): Change;
 }
 
@@ -86,7 +88,7 @@ const rankedPage = (elements: readonly Element[], at: string, count: number): Pa
 });
 
 /** Requires that the command still returns the element's second part. */
-const unchanged = (command: Words, { lengths, parts }: Element): Basis => ({
+const sameValue = (command: Words, { lengths, parts }: Element): Basis => ({
   command,
   reply: parts[1],
   length: lengths?.[1],
@@ -107,7 +109,7 @@ const hash: Container = {
   columns: ['Field', 'Value', 'TTL'],
   noun: 'field',
   sizeCommand: 'HLEN',
-  writeCommand: 'hset',
+  needs: { add: 'hset', edit: 'hset', remove: 'hdel' },
   start: '0',
   addFields: ['Field', 'Value'],
   editFields: ['Field', 'Value'],
@@ -130,30 +132,35 @@ const hash: Container = {
     commands: [['HSET', key, field, value]],
   }),
   edit: (key, old, [field, value]) => ({
-    bases: [
-      unchanged(['HGET', key, old.id], old),
-      ...(field === old.id ? [] : [freeField(key, field)]),
-    ],
+    bases: [...hash.unchanged(key, old), ...(field === old.id ? [] : [freeField(key, field)])],
     commands: [['HSET', key, field, value], ...(field === old.id ? [] : [['HDEL', key, old.id]])],
     keepsTtl: { from: old.id, to: field },
   }),
-  remove: (key, old) => ({
-    bases: [unchanged(['HGET', key, old.id], old)],
-    commands: [['HDEL', key, old.id]],
-  }),
+  unchanged: (key, old) => [sameValue(['HGET', key, old.id], old)],
+  remove: (key, old) => ({ bases: hash.unchanged(key, old), commands: [['HDEL', key, old.id]] }),
 };
 
 /**
- * LREM removes by value, not by index. To remove one particular list element, the console first
- * overwrites it with this placeholder and then removes the placeholder.
+ * LREM removes by value, not by index. To remove any list element, the console overwrites it with
+ * this placeholder and then removes the placeholder.
  */
 const removed = `\0removed by the console ${Math.random()}\0`;
+const searchedBytesMax = 64 * 1024;
+
+/** LREM alone removes the first or the last occurrence of a value, and needs no free memory. */
+function removalsByValue(key: string, { id, lengths, parts: [, value] }: Element): Change[] {
+  if (lengths !== undefined || value.length > searchedBytesMax) return [];
+  return ['1', '-1'].map((rank) => ({
+    bases: [{ command: ['LPOS', key, value, 'RANK', rank], reply: id }],
+    commands: [['LREM', key, rank, value]],
+  }));
+}
 
 const list: Container = {
   columns: ['Index', 'Value'],
   noun: 'element',
   sizeCommand: 'LLEN',
-  writeCommand: 'lset',
+  needs: { add: 'rpush', edit: 'lset', remove: 'lrem' },
   start: '0',
   addFields: ['Value'],
   editFields: ['Value'],
@@ -164,11 +171,14 @@ const list: Container = {
   },
   add: (key, [value]) => ({ commands: [['RPUSH', key, value]] }),
   edit: (key, old, [value]) => ({
-    bases: [unchanged(['LINDEX', key, old.id], old)],
+    bases: list.unchanged(key, old),
     commands: [['LSET', key, old.id, value]],
   }),
+  unchanged: (key, old) => [sameValue(['LINDEX', key, old.id], old)],
   remove: (key, old) => ({
-    bases: [unchanged(['LINDEX', key, old.id], old)],
+    bases: list.unchanged(key, old),
+    shortcuts: removalsByValue(key, old),
+    freesMemory: true,
     commands: [
       ['LSET', key, old.id, removed],
       ['LREM', key, '1', removed],
@@ -187,7 +197,7 @@ const set: Container = {
   columns: ['Member'],
   noun: 'member',
   sizeCommand: 'SCARD',
-  writeCommand: 'sadd',
+  needs: { add: 'sadd', edit: 'sadd', remove: 'srem' },
   start: '0',
   addFields: ['Member'],
   editFields: ['Member'],
@@ -204,6 +214,7 @@ const set: Container = {
     bases: [isMember(key, id), ...(id === member ? [] : [freeMember(key, member)])],
     commands: [['SADD', key, member], ...(id === member ? [] : [['SREM', key, id]])],
   }),
+  unchanged: (key, { id }) => [isMember(key, id)],
   remove: (key, { id }) => ({ bases: [isMember(key, id)], commands: [['SREM', key, id]] }),
 };
 
@@ -225,7 +236,7 @@ const sortedSet: Container = {
   columns: ['Member', 'Score'],
   noun: 'member',
   sizeCommand: 'ZCARD',
-  writeCommand: 'zadd',
+  needs: { add: 'zadd', edit: 'zadd', remove: 'zrem' },
   start: '0',
   addFields: ['Member', 'Score'],
   editFields: ['Member', 'Score'],
@@ -237,7 +248,7 @@ const sortedSet: Container = {
   }),
   edit: (key, old, [member, score]) => ({
     bases: [
-      unchanged(['ZSCORE', key, old.id], old),
+      ...sortedSet.unchanged(key, old),
       ...(old.id === member ? [] : [unscored(key, member)]),
     ],
     commands: [
@@ -245,8 +256,9 @@ const sortedSet: Container = {
       ...(old.id === member ? [] : [['ZREM', key, old.id]]),
     ],
   }),
+  unchanged: (key, old) => [sameValue(['ZSCORE', key, old.id], old)],
   remove: (key, old) => ({
-    bases: [unchanged(['ZSCORE', key, old.id], old)],
+    bases: sortedSet.unchanged(key, old),
     commands: [['ZREM', key, old.id]],
   }),
 };
@@ -255,7 +267,7 @@ const stream: Container = {
   columns: ['ID', 'Fields'],
   noun: 'entry',
   sizeCommand: 'XLEN',
-  writeCommand: 'xadd',
+  needs: { add: 'xadd', remove: 'xdel' },
   start: '+',
   addFields: ['Field', 'Value'],
   editFields: [],
@@ -269,6 +281,7 @@ const stream: Container = {
     return { elements, next: elements.length < count ? undefined : `(${last}` };
   },
   add: (key, fields) => ({ commands: [['XADD', key, '*', ...fields]] }),
+  unchanged: (key, { id }) => [{ command: ['XRANGE', key, id, id], reply: id }],
   remove: (key, { id }) => ({ commands: [['XDEL', key, id]] }),
 };
 
@@ -278,7 +291,7 @@ const array: Container = {
   columns: ['Index', 'Value'],
   noun: 'element',
   sizeCommand: 'ARCOUNT',
-  writeCommand: 'arset',
+  needs: { add: 'arset', edit: 'arset', remove: 'ardel' },
   start: '0',
   addFields: ['Index', 'Value'],
   editFields: ['Value'],
@@ -294,11 +307,12 @@ const array: Container = {
     commands: [['ARSET', key, index, value]],
   }),
   edit: (key, old, [value]) => ({
-    bases: [unchanged(['ARGET', key, old.id], old)],
+    bases: array.unchanged(key, old),
     commands: [['ARSET', key, old.id, value]],
   }),
+  unchanged: (key, old) => [sameValue(['ARGET', key, old.id], old)],
   remove: (key, old) => ({
-    bases: [unchanged(['ARGET', key, old.id], old)],
+    bases: array.unchanged(key, old),
     commands: [['ARDEL', key, old.id]],
   }),
 };
@@ -323,7 +337,7 @@ const vectorSet: Container = {
   columns: ['Element', 'Attributes', 'Vector'],
   noun: 'element',
   sizeCommand: 'VCARD',
-  writeCommand: 'vadd',
+  needs: { add: 'vadd', edit: 'vsetattr', remove: 'vrem' },
   start: '-',
   // Use small pages, because VEMB returns whole vectors and the replies to one HTTP request are
   // limited to 2 MiB in total.
@@ -360,6 +374,7 @@ const vectorSet: Container = {
     bases: unchangedVector(key, old),
     commands: [['VSETATTR', key, old.id, attributes]],
   }),
+  unchanged: unchangedVector,
   remove: (key, old) => ({ bases: unchangedVector(key, old), commands: [['VREM', key, old.id]] }),
 };
 

@@ -58,7 +58,7 @@ test('removing the last member of the root keeps the key', () => {
   const basis = { command: ['JSON.GET', 'k', '$["a"]'], reply: '[1]' };
   assert.deepEqual(removal('k', root, child, basis), {
     bases: [basis, { command: ['JSON.OBJLEN', 'k', '$'], reply: '1' }],
-    commands: [['JSON.SET', 'k', '$', '{}', 'XX']],
+    commands: [['JSON.CLEAR', 'k', '$']],
   });
   assert.equal(removal('k', { ...root, size: 2 }, child, basis).commands[0][0], 'JSON.DEL');
 });

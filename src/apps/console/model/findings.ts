@@ -23,6 +23,8 @@ export interface Observed {
   readonly history: History;
   /** The slow commands of the last 5 minutes. */
   readonly slow: readonly SlowCommand[];
+  /** True if there may have been more of them than were read. */
+  readonly isSlowCut?: boolean;
   readonly topology?: Topology | undefined;
 }
 
@@ -41,10 +43,17 @@ export function findingsOf(observed: Observed): Finding[] {
     topology === undefined
       ? []
       : [...slotFindings(topology), ...topologyFindings(topology), ...reportedFindings(topology)],
-    limits(observed),
-    speed(observed),
+    [...limits(observed), ...speed(observed)].map((finding) =>
+      hasOtherNodes(observed) ? { ...finding, text: `On this node: ${finding.text}` } : finding,
+    ),
   ].flat();
   return found.sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'));
+}
+
+/** If true, the findings on memory, clients and speed do not cover the whole deployment. */
+export function hasOtherNodes({ info, topology }: Pick<Observed, 'info' | 'topology'>): boolean {
+  const isMember = ['cluster_enabled', 'raft_enabled'].some((name) => info.text(name) === '1');
+  return isMember || (topology?.nodes.length ?? 0) > 1;
 }
 
 function limits({ history, info }: Observed): Finding[] {
@@ -74,7 +83,7 @@ function limits({ history, info }: Observed): Finding[] {
   return found;
 }
 
-function speed({ history, slow }: Observed): Finding[] {
+function speed({ history, isSlowCut, slow }: Observed): Finding[] {
   const found: Finding[] = [];
   const cpu = history.recent('cpu', rowsOfInterest);
   if (cpu > nearly) {
@@ -83,7 +92,7 @@ function speed({ history, slow }: Observed): Finding[] {
   }
   const slowest = [...slow].sort((a, b) => b.micros - a.micros)[0];
   if (slowest !== undefined && slowest.micros >= slowMicros) {
-    const often = counted(slow.length, 'slow command');
+    const often = `${isSlowCut ? 'At least ' : ''}${counted(slow.length, 'slow command')}`;
     const name = slowest.words[0].toUpperCase();
     const worst = `${name} blocked the server for ${micros(slowest.micros)}`;
     found.push({

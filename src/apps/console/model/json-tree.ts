@@ -141,10 +141,10 @@ export function addition(key: string, parent: TreeNode, values: readonly string[
 export function removal(key: string, parent: TreeNode, node: TreeNode, basis: Basis): Change {
   const remove = ['JSON.DEL', key, pathOf(node.steps)];
   if (parent.steps.length > 0) return { bases: [basis], commands: [remove] };
-  // JSON.DEL of the root's only child would delete the key and its TTL, so in that case replace the
-  // root with an empty object or array.
+  // JSON.DEL of the root's only child would delete the key and its TTL, so in that case clear the
+  // root. Unlike JSON.SET, that also works at `maxmemory`.
   const length = { command: [lengthCommands[parent.kind], key, '$'], reply: String(parent.size) };
-  const empty = ['JSON.SET', key, '$', parent.kind === 'array' ? '[]' : '{}', 'XX'];
+  const empty = ['JSON.CLEAR', key, '$'];
   return { bases: [basis, length], commands: [parent.size === 1 ? empty : remove] };
 }
 

@@ -1,17 +1,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { byteText, isUnicode } from '../../../common/base/byte-text.ts';
 import { Info } from '../../../common/replies/info.ts';
 import { redirectionOf, replyLines } from '../../../common/replies/reply.ts';
+import { shownText } from '../../../common/replies/text.ts';
 import { bytes, count, micros, span } from '../../../common/replies/units.ts';
 import { readRefusals, readUsers } from '../../../common/replies/users.ts';
+import { readClients, sendersOf } from './client-list.ts';
 import { commandTimes } from './command-time.ts';
 import { containers } from './containers.ts';
 import { findingsOf } from './findings.ts';
 import { KeyRows } from './groups.ts';
 import { History } from './history.ts';
 import { filterOf, keyFilter } from './key-filter.ts';
-import { isCut } from './slow-log.ts';
-import { hexLines, indentedJson } from './string-forms.ts';
+import { isCut, readSlowLog } from './slow-log.ts';
+import {
+  hexLines,
+  indentedJson,
+  overhangBytes,
+  stringPageBytes,
+  textPage,
+} from './string-forms.ts';
 import { bucketsOf } from './time-line.ts';
 import { withEntry } from './transcript.ts';
 
@@ -95,6 +104,42 @@ test('JSON is pretty-printed, and its numbers keep all digits', () => {
   assert.equal(indentedJson('{"a":'), undefined);
   assert.equal(indentedJson('12'), undefined);
   assert.match(hexLines('\0Az', 16)[0], /^00000010 {2}00 41 7a .* ·Az$/);
+});
+
+test('pages and excerpts of a text end between characters', () => {
+  for (const text of ['日本語', 'aя', 'a😀']) {
+    const value = byteText(text.repeat(30_000));
+    const pages = Array.from({ length: Math.ceil(value.length / stringPageBytes) }, (_, i) => {
+      const start = i * stringPageBytes;
+      return textPage(value.slice(start, start + stringPageBytes + overhangBytes), start);
+    });
+    assert.ok(pages.every(isUnicode) && pages.join('') === value);
+  }
+  const word = byteText('日本語');
+  assert.equal(shownText(word, 7), '日本…');
+  const [{ words }] = readSlowLog([[1, 1, 1, [`${word.slice(0, 7)}... (2 more bytes)`]]]);
+  assert.equal(shownText(words[0]), '日本... (3 more bytes)');
+});
+
+test('a slow command leads to its client, and not to a later one with the same address', () => {
+  const lines = ['addr=h:1 name=app age=60', 'addr=h:2 name=app age=60', 'addr=h:3 name= age=5'];
+  lines.push('addr=/s:0 name=a age=60', 'addr=/s:0 name=b age=60');
+  const rows = readClients(lines.join('\n'));
+  const found = (address: string, client: string): number[] =>
+    sendersOf(rows, { address, client, atMs: 0 }, 30_000).map((row) => rows.indexOf(row));
+  assert.deepEqual(
+    [found('h:2', 'app'), found('h:1', 'renamed'), found('h:3', '')],
+    [[1], [0], []],
+  );
+  assert.deepEqual([found('/s:0', 'b'), found('/s:0', 'gone')], [[4], []]);
+});
+
+test('a finding says if it covers only one node, or only some slow commands', () => {
+  const slow = readSlowLog([[7, 1, 20_000, ['keys']]]);
+  const textOf = (fields: string, isSlowCut: boolean): string | undefined =>
+    findingsOf({ info: new Info(fields), history: new History(), slow, isSlowCut }).at(-1)?.text;
+  assert.match(String(textOf('', false)), /^1 slow command in/);
+  assert.match(String(textOf('cluster_enabled:1', true)), /^On this node: At least 1 slow/);
 });
 
 test('command time is measured between two samples', () => {

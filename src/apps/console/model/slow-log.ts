@@ -1,5 +1,6 @@
 /** Entries of the slow log. */
 import { bytesOf, listOf, numberOf, type Reply } from '../../../common/replies/reply.ts';
+import { withoutHalfLetter } from '../../../common/replies/text.ts';
 
 export interface SlowCommand {
   readonly id: number;
@@ -26,9 +27,19 @@ export function readSlowLog(reply: Reply): SlowCommand[] {
       id: numberOf(id),
       atMs: numberOf(seconds) * 1000,
       micros: numberOf(micros),
-      words: listOf(words).map(bytesOf),
+      words: listOf(words).map(bytesOf).map(cutBetweenLetters),
       address: bytesOf(address),
       client: bytesOf(client),
     };
   });
+}
+
+/**
+ * The slow log may cut an argument within a character, which would make it look like binary data.
+ */
+function cutBetweenLetters(word: string): string {
+  const [, start, more] = /^(.*)\.\.\. \((\d+) more bytes\)$/s.exec(word) ?? [];
+  if (start === undefined) return word;
+  const whole = withoutHalfLetter(start);
+  return `${whole}... (${Number(more) + start.length - whole.length} more bytes)`;
 }

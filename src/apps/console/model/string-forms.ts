@@ -1,6 +1,19 @@
-/** Hex and JSON views of a string value. */
+/** Text, hex and JSON views of a string value. */
 
+export const stringPageBytes = 32_768;
+/** A character that begins on a page has at most this many bytes on the next one. */
+export const overhangBytes = 3;
 const columns = 16;
+
+/**
+ * Returns the characters that begin on a page. `bytes` are the page, which begins at `start`, and
+ * its overhang.
+ */
+export function textPage(bytes: string, start: number): string {
+  const boundary = (at: number): number =>
+    at + (/^[\x80-\xbf]*/.exec(bytes.slice(at, at + overhangBytes))?.[0].length ?? 0);
+  return bytes.slice(start === 0 ? 0 : boundary(0), boundary(stringPageBytes));
+}
 
 /** Returns a hex dump: the offset, the bytes in hexadecimal, and their ASCII characters. */
 export function hexLines(bytes: string, start: number): string[] {

@@ -135,6 +135,14 @@ let send: Send = async (commands, { node, stringBytes }) => {
   return (await ask<{ replies: Reply[] }>('commands', body)).replies;
 };
 
+/** Returns for each command whether the user may run it. */
+export function readAllowed(commands: string[][], database: number): Promise<readonly boolean[]> {
+  return allows(commands, database);
+}
+
+let allows: typeof readAllowed = async (commands, database) =>
+  (await ask<{ allowed: boolean[] }>('permissions', { commands, database })).allowed;
+
 /** For a request that may write: says so if its outcome is unknown. */
 export function withOutcome(reason: unknown): unknown {
   if (!(reason instanceof UnansweredError)) return reason;
@@ -144,6 +152,7 @@ export function withOutcome(reason: unknown): unknown {
 /** Makes the views use a server that is not reached over HTTP, as in the playground. */
 export function sendCommandsWith(other: Send): void {
   send = other;
+  allows = async (commands) => commands.map(() => true);
 }
 
 /** Returns one reply per command, including error replies. */

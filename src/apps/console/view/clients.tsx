@@ -1,10 +1,10 @@
 /** The list of connected clients, and a short MONITOR session for one of them. */
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { bytesOf } from '../../../common/replies/reply.ts';
+import { bytesOf, errorOf, listOf, numberOf } from '../../../common/replies/reply.ts';
 import { bytes, counted, span, timeOfDay } from '../../../common/replies/units.ts';
-import { type ClientRow, readClients } from '../model/client-list.ts';
-import { readWatched, runOne, type WatchedCommand, watch } from './api.ts';
+import { type ClientRow, readClients, type Sender, sendersOf } from '../model/client-list.ts';
+import { readWatched, run, runOne, type WatchedCommand, watch } from './api.ts';
 import { textOf, useLoaded } from './hooks.ts';
 import { useMay } from './may.ts';
 import { Action, Bytes, Dialog, Fact, Failure, Loading, Words } from './parts.tsx';
@@ -21,6 +21,7 @@ const orders: Readonly<Record<string, readonly [string, string]>> = {
 
 const columns: readonly Column<ClientRow>[] = [
   { title: 'Client', cell: (row) => <Bytes of={row.get('name') || (row.get('addr') ?? '')} /> },
+  { title: 'ID', width: '5rem', isNumber: true, cell: (row) => row.get('id') },
   {
     title: 'User',
     width: '7rem',
@@ -44,14 +45,30 @@ const columns: readonly Column<ClientRow>[] = [
   },
 ];
 
-export function Clients(): VNode {
+interface ClientsProps {
+  /** If set, only the client of this slow command is listed. */
+  readonly sender: Sender | undefined;
+  readonly showAll: () => void;
+}
+
+async function readRows(sender: Sender | undefined): Promise<ClientRow[]> {
+  const [list, time] = await run([['CLIENT', 'LIST'], ...(sender ? [['TIME']] : [])]);
+  const error = errorOf(list);
+  if (error !== undefined) throw new Error(error);
+  const rows = readClients(bytesOf(list));
+  return sender ? sendersOf(rows, sender, 1000 * numberOf(listOf(time)[0])) : rows;
+}
+
+function senderText({ address }: Sender, count: number): string {
+  if (count === 0) return `The client at ${address} is no longer connected.`;
+  if (count === 1) return `This client, at ${address}, sent the slow command.`;
+  return `The slow log has only an address and a name, and these ${count} clients share them.`;
+}
+
+export function Clients({ sender, showAll }: ClientsProps): VNode {
   const [order, setOrder] = useState('memory');
   const [open, setOpen] = useState<ClientRow>();
-  const { again, error, value } = useLoaded(
-    async () => readClients(bytesOf(await runOne(['CLIENT', 'LIST']))),
-    [],
-    5000,
-  );
+  const { again, error, value } = useLoaded(() => readRows(sender), [], 5000);
   const rows = useMemo(() => {
     const field = orders[order][1];
     return [...(value ?? [])].sort((a, b) => Number(b.get(field)) - Number(a.get(field)));
@@ -73,7 +90,14 @@ export function Clients(): VNode {
             ))}
           </select>
         </label>
-        <span class="quiet">{counted(value.length, 'client')}</span>
+        <span class="quiet">
+          {sender ? senderText(sender, value.length) : counted(value.length, 'client')}
+        </span>
+        {sender && (
+          <button type="button" onClick={showAll}>
+            Show all clients
+          </button>
+        )}
       </div>
       <Table
         label="Clients"

@@ -5,6 +5,7 @@ import { unicodeText } from '../../../common/base/byte-text.ts';
 import { bytesOf, fieldsOf, numberOf } from '../../../common/replies/reply.ts';
 import { promptCommand, shellCommand, shownText } from '../../../common/replies/text.ts';
 import { micros, moment, momentWidth } from '../../../common/replies/units.ts';
+import type { Sender } from '../model/client-list.ts';
 import { isCut, readSlowLog, type SlowCommand } from '../model/slow-log.ts';
 import { runOne, type Session } from './api.ts';
 import type { FramedProps } from './app.tsx';
@@ -29,6 +30,7 @@ import { Table } from './table.tsx';
 export function Commands({ query, session, showPrompt }: FramedProps): VNode {
   const may = useMay();
   const [tab, setTab] = useState(query.get('tab') ?? 'prompt');
+  const [sender, setSender] = useState(() => senderIn(query));
   useLayoutEffect(() => {
     showPrompt(tab === 'prompt');
     return () => showPrompt(false);
@@ -41,6 +43,7 @@ export function Commands({ query, session, showPrompt }: FramedProps): VNode {
   };
   const choose = (next: string): void => {
     setTab(next);
+    setSender(undefined);
     noteInLink('commands', { tab: next });
   };
   return (
@@ -51,9 +54,17 @@ export function Commands({ query, session, showPrompt }: FramedProps): VNode {
       </div>
       {tab === 'slow' && <SlowLog session={session} />}
       {tab === 'latency' && <Latency />}
-      {tab === 'clients' && <Clients />}
+      {tab === 'clients' && (
+        <Clients key={sender?.address} sender={sender} showAll={() => choose(tab)} />
+      )}
     </>
   );
+}
+
+function senderIn(query: URLSearchParams): Sender | undefined {
+  const address = query.get('address');
+  if (address === null) return undefined;
+  return { address, client: query.get('client') ?? '', atMs: Number(query.get('atMs')) };
 }
 
 const slowMax = 1000;
@@ -141,7 +152,9 @@ function SlowDialog({ close, command, session }: SlowProps): VNode {
             label="Copy as command"
           />
         )}
-        {may('client|list') && <a href={linkTo('commands', { tab: 'clients' })}>Clients</a>}
+        {may('client|list') && address !== '' && (
+          <a href={linkTo('commands', { tab: 'clients', address, client, atMs })}>Show client</a>
+        )}
       </footer>
     </Dialog>
   );
@@ -171,6 +184,7 @@ function Latency(): VNode {
   }
   return (
     <>
+      {error && <Failure text={error} again={again} />}
       <pre class="value words">{value}</pre>
       <div class="bar">
         <button type="button" onClick={again}>

@@ -1,7 +1,7 @@
 /** Runs the checks of `starling doctor` through the console's server, and shows the report. */
 import type { VNode } from 'preact';
 import { errorOf } from '../../../common/replies/reply.ts';
-import { listed } from '../../../common/replies/units.ts';
+import { listed, timeOfDay } from '../../../common/replies/units.ts';
 import { diagnose } from '../../../tools/doctor/rules/diagnosis.ts';
 import type { Transport } from '../../../tools/doctor/rules/node.ts';
 import { conclusionOf, eventTitles } from '../../../tools/doctor/rules/report.ts';
@@ -26,7 +26,7 @@ const transport: Transport = {
 
 export function Doctor({ address }: { address: string }): VNode {
   const { again, error, value } = useLoaded(
-    async () => diagnose(await survey(transport, address)),
+    async () => ({ ...diagnose(await survey(transport, address)), atMs: Date.now() }),
     [address],
   );
   if (error !== undefined) return <Failure text={error} again={again} />;
@@ -34,7 +34,9 @@ export function Doctor({ address }: { address: string }): VNode {
   const { findings, notChecked, now, predictions, summary } = value;
   return (
     <section class="stack" aria-label="Failover check">
-      <b>{now.text}</b>
+      <p>
+        At {timeOfDay(value.atMs)}: <b>{now.text}</b>
+      </p>
       <p class="fine">
         {summary} {conclusionOf(value)}
       </p>

@@ -4,12 +4,12 @@
  */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { draftOf } from '../../../common/replies/text.ts';
+import { draftOf, withoutHalfLetter } from '../../../common/replies/text.ts';
 import { bytes, count } from '../../../common/replies/units.ts';
 import type { Container, Element, Page } from '../model/containers.ts';
 import { run, runPage } from './api.ts';
-import { type Editing, useEditing } from './changes.ts';
-import { BytesField, Editor } from './editor.tsx';
+import { type Editing, useEditing } from './editing/changes.ts';
+import { BytesField, Editor } from './editing/editor.tsx';
 import { textOf } from './hooks.ts';
 import type { OpenKey } from './key.tsx';
 import { useMay } from './may.ts';
@@ -31,7 +31,7 @@ export function ElementsOf({ container, keyed }: ElementsProps): VNode {
   const { elements, error, isDone, more } = useElements(container, keyed);
   const [open, setOpen] = useState<Open>();
   const may = useMay();
-  const mayWrite = may(container.writeCommand);
+  const mayAdd = may(container.needs.add);
   const { finish, make } = useEditing(keyed);
   const close = (): void => {
     setOpen(undefined);
@@ -39,7 +39,7 @@ export function ElementsOf({ container, keyed }: ElementsProps): VNode {
   };
   return (
     <>
-      {mayWrite && (
+      {mayAdd && (
         <div class="bar">
           <button type="button" onClick={() => setOpen({ is: 'new' })}>
             Add {container.noun}…
@@ -134,9 +134,19 @@ function useElements(container: Container, keyed: OpenKey): Pages {
   return { elements, error, isDone: next.current === undefined, more };
 }
 
+type PagedKey = Pick<OpenKey, 'name' | 'target'>;
+
+export async function readFirstPage(
+  container: Container,
+  key: PagedKey,
+): Promise<readonly Element[]> {
+  const { pageSize = pageElements, start } = container;
+  return (await readPage(container, key, { at: start, wanted: pageSize })).elements;
+}
+
 async function readPage(
   container: Container,
-  { name, target }: OpenKey,
+  { name, target }: PagedKey,
   { at, wanted }: { at: string; wanted: number },
 ): Promise<Page & { count: number }> {
   const { details } = container;
@@ -213,12 +223,12 @@ function OldElement({
   make,
 }: NewProps & { element: Element }): VNode {
   const [isLeaving, setLeaving] = useState(false);
-  const { edit } = container;
-  const mayWrite = useMay()(container.writeCommand);
-  if (isLeaving || edit === undefined || !mayWrite || element.lengths !== undefined) {
+  const { edit, needs } = container;
+  const may = useMay();
+  if (isLeaving || edit === undefined || !may(needs.edit ?? '') || element.lengths !== undefined) {
     const { lengths, parts } = element;
     const isNameCut = lengths !== undefined && lengths[0] > parts[0].length;
-    const mayRemove = mayWrite && !isNameCut;
+    const mayRemove = may(needs.remove) && !isNameCut;
     const remove = (): Promise<void> => make(container.remove(keyed.name, element)).then(close);
     const { noun } = container;
     return (
@@ -248,7 +258,7 @@ function OldElement({
       label="Save"
       save={save}
       close={close}
-      remove={() => setLeaving(true)}
+      remove={may(needs.remove) ? () => setLeaving(true) : undefined}
     />
   );
 }
@@ -263,5 +273,6 @@ function Part({ length, part }: { length: number; part: string }): VNode {
   }
   const name =
     length > part.length ? `The first ${bytes(part.length)} of ${bytes(length)}` : bytes(length);
-  return <BytesField name={name} draft={draftOf(part)} change={() => {}} isLong isFixed />;
+  const shown = length > part.length ? withoutHalfLetter(part) : part;
+  return <BytesField name={name} draft={draftOf(shown)} change={() => {}} isLong isFixed />;
 }

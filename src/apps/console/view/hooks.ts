@@ -1,5 +1,6 @@
 /** Hooks that the views share: routing, and loading data with periodic refresh. */
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { timeOfDay } from '../../../common/replies/units.ts';
 
 export interface Route {
   readonly view: string;
@@ -41,7 +42,7 @@ export function useRoute(): Route & { readonly visit: number } {
 }
 
 export interface Loaded<Value> {
-  /** The last successful result. It is kept if a later read fails. */
+  /** The last successful result. It is kept if a later read fails, and the error gives its time. */
   readonly value: Value | undefined;
   readonly error: string | undefined;
   readonly isLoading: boolean;
@@ -74,12 +75,14 @@ export function useLoaded<Value>(
   reader.current = read;
   const latestRead = useRef(0);
   const isBusy = useRef(false);
+  const age = useRef('');
   const again = useCallback(() => {
     const thisRead = ++latestRead.current;
     isBusy.current = true;
     setState((old) => ({ ...old, isLoading: true }));
     const late = (): void => {
-      if (thisRead === latestRead.current) setState((old) => ({ ...old, error: lateText }));
+      if (thisRead === latestRead.current)
+        setState((old) => ({ ...old, error: lateText + age.current }));
     };
     const lateTimer = everyMs > 0 ? setTimeout(late, lateMs) : undefined;
     const ended = (change: (old: Omit<Loaded<Value>, 'again'>) => typeof old): void => {
@@ -89,8 +92,13 @@ export function useLoaded<Value>(
       setState(change);
     };
     reader.current().then(
-      (value) => ended(() => ({ value, error: undefined, isLoading: false })),
-      (error: unknown) => ended((old) => ({ ...old, error: textOf(error), isLoading: false })),
+      (value) =>
+        ended(() => {
+          age.current = ` (last read at ${timeOfDay(Date.now())})`;
+          return { value, error: undefined, isLoading: false };
+        }),
+      (error: unknown) =>
+        ended((old) => ({ ...old, error: textOf(error) + age.current, isLoading: false })),
     );
   }, [everyMs]);
   useEffect(() => {

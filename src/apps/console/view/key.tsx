@@ -1,19 +1,19 @@
 /** The panel for the selected key: its metadata, value and actions. */
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import { bytesOf, fieldsOf, numberOf } from '../../../common/replies/reply.ts';
-import { promptCommand, shellCommand, shownText } from '../../../common/replies/text.ts';
-import { bytes, count, counted, span, unknown } from '../../../common/replies/units.ts';
+import { promptCommand, shellCommand } from '../../../common/replies/text.ts';
+import { bytes, count, span, unknown } from '../../../common/replies/units.ts';
 import { containers } from '../model/containers.ts';
 import { infoFacts, jsonType, moduleTypes, seriesType, typeLabel } from '../model/key-types.ts';
-import { type CommandTarget, run, runOne, type Session } from './api.ts';
-import { type Editing, useEditing } from './changes.ts';
-import { Editor } from './editor.tsx';
-import { ElementsOf } from './elements.tsx';
+import { readShownKey, type ShownKey } from '../model/shown-key.ts';
+import { ApiError, type CommandTarget, run, runOne, type Session, UnansweredError } from './api.ts';
+import { KeyActions } from './editing/key-actions.tsx';
+import { KeepsUnsaved } from './editing/unsaved.tsx';
+import { ElementsOf, readFirstPage } from './elements.tsx';
 import { useLoaded } from './hooks.ts';
 import { JsonTree } from './json/tree.tsx';
-import { useMay } from './may.ts';
-import { Action, Bytes, CopyButton, Dialog, Empty, Fact, Failure, Loading } from './parts.tsx';
+import { type May, MayContext, readKeyMay } from './may.ts';
+import { Bytes, CopyButton, Empty, Fact, Failure, Loading } from './parts.tsx';
 import { sizeSamples } from './scan.ts';
 import { Series } from './series.tsx';
 import { StreamGroups } from './stream-groups.tsx';
@@ -36,6 +36,7 @@ export interface OpenKey {
   readonly size: number;
   /** After this time, a key of this name may be another one, such as the next holder's lock. */
   readonly deadlineMs: number;
+  readonly shown: ShownKey;
   /** A new object each time the key is read. Child components reload their data when it changes. */
   readonly revision: object;
   /** Reads the key again. */
@@ -57,7 +58,14 @@ const readers: Readonly<Record<string, (name: string) => string[]>> = {
 };
 
 export function KeyPanel(props: KeyPanelProps): VNode {
-  const { changed, close, database, name, renamed, session } = props;
+  return (
+    <KeepsUnsaved>
+      <KeyContents {...props} />
+    </KeepsUnsaved>
+  );
+}
+
+function KeyContents({ changed, close, database, name, renamed, session }: KeyPanelProps): VNode {
   const target = { database, isRedirected: true };
   const { again, error, value } = useLoaded(() => readKey(name, target), [name, database]);
   const header = (
@@ -82,12 +90,9 @@ export function KeyPanel(props: KeyPanelProps): VNode {
       </>
     );
   }
+  const { deadlineMs, shown, size, type } = value;
   const key: OpenKey = {
-    name,
-    target,
-    type: value.type,
-    size: value.size,
-    deadlineMs: value.deadlineMs,
+    ...{ deadlineMs, name, shown, size, target, type },
     revision: value,
     changed() {
       again();
@@ -96,7 +101,7 @@ export function KeyPanel(props: KeyPanelProps): VNode {
   };
   const reader = readers[value.type]?.(name);
   return (
-    <>
+    <MayContext.Provider value={value.may}>
       {header}
       {error && <Failure text={error} again={again} />}
       <dl class="facts">
@@ -111,7 +116,7 @@ export function KeyPanel(props: KeyPanelProps): VNode {
         <Fact name="Idle">{span(value.idle)}</Fact>
         {value.type === 'vectorset' && <VectorFacts keyed={key} />}
       </dl>
-      <KeyActions keyed={key} facts={value} close={close} renamed={renamed}>
+      <KeyActions keyed={key} expiresMs={value.expiresMs} close={close} renamed={renamed}>
         {reader && (
           <CopyButton
             text={shellCommand(reader, session.address, {
@@ -124,7 +129,7 @@ export function KeyPanel(props: KeyPanelProps): VNode {
       </KeyActions>
       {value.type === 'stream' && <StreamGroups keyed={key} />}
       <ValueOf keyed={key} />
-    </>
+    </MayContext.Provider>
   );
 }
 
@@ -180,6 +185,8 @@ interface KeyFacts {
   /** When the key expires by the browser's clock, or infinity. */
   readonly deadlineMs: number;
   readonly idle: number;
+  readonly shown: ShownKey;
+  readonly may: May;
 }
 
 async function readKey(name: string, target: CommandTarget): Promise<KeyFacts> {
@@ -197,7 +204,15 @@ async function readKey(name: string, target: CommandTarget): Promise<KeyFacts> {
     target,
   );
   const [idle, encoding, memory, expires, size] = replies;
+  // This precedes the reads of the views, so a change in between refuses an action.
+  const shown = await readShownKey({
+    ...{ name, type, size: numberOf(size) },
+    run: (commands) => run(commands, target),
+    firstPage: (container) => readFirstPage(container, { name, target }).catch(noElements),
+  });
   return {
+    shown,
+    may: await readKeyMay(name, type, target.database ?? 0),
     type,
     encoding: bytesOf(encoding),
     size: numberOf(size),
@@ -208,123 +223,8 @@ async function readKey(name: string, target: CommandTarget): Promise<KeyFacts> {
   };
 }
 
-interface KeyActionsProps {
-  readonly keyed: OpenKey;
-  readonly facts: KeyFacts;
-  readonly close: () => void;
-  readonly renamed: (name: string) => void;
-  readonly children: VNode | undefined;
-}
-
-function KeyActions({ children, close, facts, keyed, renamed }: KeyActionsProps): VNode {
-  const [asks, setAsks] = useState<'expire' | 'rename' | 'delete'>();
-  const may = useMay();
-  const { changed, name } = keyed;
-  const { finish, make } = useEditing(keyed);
-  const shut = (): void => {
-    setAsks(undefined);
-    finish();
-  };
-  const remove = (): Promise<void> =>
-    make({ commands: [['UNLINK', name]] })
-      .then(shut)
-      .then(close);
-  const rename = async ([to]: readonly string[]): Promise<void> => {
-    const reply = await make({ commands: [['RENAMENX', name, to]], newKey: to });
-    if (numberOf(reply) === 0) throw new Error('A key with this name already exists.');
-    renamed(to);
-  };
-  return (
-    <div class="bar actions">
-      {may('expire') && (
-        <button type="button" onClick={() => setAsks('expire')}>
-          Set TTL…
-        </button>
-      )}
-      {may('renamenx') && (
-        <button type="button" onClick={() => setAsks('rename')}>
-          Rename…
-        </button>
-      )}
-      {may('unlink') && (
-        <button type="button" class="danger" onClick={() => setAsks('delete')}>
-          Delete…
-        </button>
-      )}
-      {children}
-      <button type="button" class="plain" onClick={changed}>
-        Refresh
-      </button>
-      {asks === 'expire' && (
-        <Expiry name={name} make={make} expiresMs={facts.expiresMs} close={shut} />
-      )}
-      {asks === 'rename' && (
-        <Editor
-          title="Rename key"
-          fields={[['New name', name]]}
-          label="Rename"
-          save={rename}
-          close={shut}
-        />
-      )}
-      {asks === 'delete' && (
-        <Dialog title="Delete this key?" close={shut}>
-          <p>
-            <Bytes of={name} />
-          </p>
-          <p>
-            Type: {typeLabel(keyed.type)}
-            {keyed.type === 'string' && `, ${bytes(keyed.size)}`}
-            {keyed.type in containers && `, ${counted(keyed.size, 'element')}`}. This cannot be
-            undone.
-          </p>
-          <footer>
-            <button type="button" onClick={shut}>
-              Cancel
-            </button>
-            <Action kind="danger" label="Delete" run={remove} />
-          </footer>
-        </Dialog>
-      )}
-    </div>
-  );
-}
-
-interface ExpiryProps {
-  readonly name: string;
-  readonly make: Editing['make'];
-  readonly expiresMs: number;
-  readonly close: () => void;
-}
-
-function Expiry({ close, expiresMs, make, name }: ExpiryProps): VNode {
-  const [seconds, setSeconds] = useState(
-    expiresMs >= 0 ? String(Math.ceil(expiresMs / 1000)) : '3600',
-  );
-  const isNumber = /^[1-9]\d{0,14}$/.test(seconds);
-  const apply =
-    (...command: string[]) =>
-    (): Promise<void> =>
-      make({ commands: [command] }).then(close);
-  return (
-    <Dialog title={`TTL of ${shownText(name, 40)}`} close={close}>
-      <label>
-        Seconds from now
-        <input
-          inputMode="numeric"
-          value={seconds}
-          onInput={(event) => setSeconds(event.currentTarget.value.trim())}
-        />
-      </label>
-      <p class="quiet">
-        {isNumber
-          ? `The key will expire in ${span(Number(seconds))}.`
-          : 'Enter a positive integer.'}
-      </p>
-      <footer>
-        {expiresMs >= 0 && <Action label="Remove TTL" run={apply('PERSIST', name)} />}
-        <Action kind="main" label="Set" isOff={!isNumber} run={apply('EXPIRE', name, seconds)} />
-      </footer>
-    </Dialog>
-  );
+/** If the server refuses to list the elements, none are shown, and the list has the error. */
+function noElements(reason: unknown): [] {
+  if (reason instanceof ApiError && !(reason instanceof UnansweredError)) return [];
+  throw reason;
 }

@@ -181,7 +181,8 @@ interface DatabasesProps {
 }
 
 export function Databases({ choose, chosen, inputs = [] }: DatabasesProps): VNode {
-  const { value } = useLoaded(() => readDatabases(), inputs);
+  const loaded = useLoaded(() => readDatabases(), inputs);
+  const value = loaded.error === undefined ? loaded.value : undefined;
   const empty = value === undefined ? Number.NaN : 0;
   const known = new Map([[0, empty], [chosen, empty], ...(value ?? [])]);
   return (

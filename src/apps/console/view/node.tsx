@@ -31,6 +31,8 @@ export interface NodeProps {
   readonly topology: Topology;
   readonly session: Session;
   readonly close: () => void;
+  /** Says that the topology is out of date. */
+  readonly failure: VNode | undefined;
   /** Called when an operation starts. `what` is a failover's status message or a slot migration. */
   readonly started: (what: string | Migration) => void;
 }
@@ -53,6 +55,7 @@ export function NodeDialog(props: NodeProps): VNode {
   const isSource = topology.moves.some((move) => move.from === node.id);
   return (
     <Dialog title={node.address} close={close}>
+      {props.failure}
       {asks === undefined && (
         <>
           <NodeFacts node={node} topology={topology} />

@@ -19,7 +19,7 @@ import { backupText } from '../../../tools/doctor/rules/backup-findings.ts';
 import type { Finding } from '../../../tools/doctor/rules/health-findings.ts';
 import { clusterSummary } from '../model/cluster-summary.ts';
 import { type CommandTime, commandTimes } from '../model/command-time.ts';
-import { findingsOf } from '../model/findings.ts';
+import { findingsOf, hasOtherNodes } from '../model/findings.ts';
 import { History, secondsMs } from '../model/history.ts';
 import { memberFacts } from '../model/raft.ts';
 import { readSlowLog, type SlowCommand } from '../model/slow-log.ts';
@@ -51,15 +51,16 @@ export function Overview({ query }: ViewProps): VNode {
   };
   // If the latest INFO request failed, the previous reply is stale.
   const current = error === undefined ? value : undefined;
+  const nodes = topology.error === undefined ? topology.value : undefined;
   const failure = error ?? history.error ?? topology.error;
   const findings = useMemo(
     () =>
       current === undefined
         ? []
-        : findingsOf({ ...current, history: history.value, topology: topology.value }),
-    [current, history.value, topology.value],
+        : findingsOf({ ...current, history: history.value, topology: nodes }),
+    [current, history.value, nodes],
   );
-  const cluster = topology.value?.kind === 'cluster' ? topology.value : undefined;
+  const cluster = nodes?.kind === 'cluster' ? nodes : undefined;
   const isKnown =
     failure === undefined &&
     current !== undefined &&
@@ -70,9 +71,9 @@ export function Overview({ query }: ViewProps): VNode {
       {failure !== undefined && <Failure text={`Cannot read the server's status: ${failure}`} />}
       {findings.length > 0 && <Attention findings={findings} />}
       {findings.length === 0 && isKnown && <p class="fine">No problems detected.</p>}
+      {current && <Coverage isPartial={hasOtherNodes({ ...current, topology: topology.value })} />}
       <div class="bar">
         <Tabs label="Time range" tabs={ranges} chosen={range} choose={choose} />
-        {cluster && <span class="quiet">The charts show only this node.</span>}
         <span class="quiet extra">Drag across a chart to see the events in that period.</span>
       </div>
       <Charts history={history.value} info={value?.info} isStale={history.error !== undefined} />
@@ -88,6 +89,19 @@ export function Overview({ query }: ViewProps): VNode {
       )}
       {current === undefined && error === undefined && <Loading what="statistics" />}
     </>
+  );
+}
+
+/** Says what the overview leaves out. */
+function Coverage({ isPartial }: { isPartial: boolean }): VNode | null {
+  const mayReadSlowLog = useMay()('slowlog|get');
+  if (!isPartial && mayReadSlowLog) return null;
+  return (
+    <p class="quiet">
+      {isPartial &&
+        'The charts, the command times and the checks of memory, CPU and slow commands cover only this node. '}
+      {!mayReadSlowLog && 'Slow commands are not checked, because you may not read the slow log.'}
+    </p>
   );
 }
 
@@ -120,6 +134,7 @@ interface Observation {
   readonly info: Info;
   readonly times: readonly CommandTime[];
   readonly slow: readonly SlowCommand[];
+  readonly isSlowCut: boolean;
 }
 
 function useInfo(): Loaded<Observation> {
@@ -138,8 +153,10 @@ function useInfo(): Loaded<Observation> {
       before.current = info;
       const nowMs = info.number('server_time_usec') / 1000 || Date.now();
       const sinceMs = nowMs - recentSlowMs;
-      const slow = recentSlowCommands(readSlowLog(slowLog ?? []), sinceMs);
-      return { info, times, slow };
+      const entries = readSlowLog(slowLog ?? []);
+      const oldest = entries.at(-1);
+      const isSlowCut = oldest !== undefined && oldest.id > 0 && oldest.atMs > sinceMs;
+      return { info, times, slow: recentSlowCommands(entries, sinceMs), isSlowCut };
     },
     [],
     infoEveryMs,

@@ -6,7 +6,7 @@
  */
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { piecesOf } from '../../../common/replies/text.ts';
+import { piecesOf, startOf } from '../../../common/replies/text.ts';
 import type { Missing } from '../model/topology.ts';
 import type { Session } from './api.ts';
 import { linkTo, textOf } from './hooks.ts';
@@ -18,7 +18,7 @@ export function Bytes({ of, max = shownBytesMax }: { of: string; max?: number })
   if (of === '') return <i class="quiet">empty</i>;
   return (
     <bdi class="bytes">
-      {piecesOf(of.slice(0, max)).map((piece) =>
+      {piecesOf(startOf(of, max)).map((piece) =>
         piece.isEscape ? <span class="escape">{piece.text}</span> : piece.text,
       )}
       {of.length > max && <span class="quiet"> …</span>}

@@ -4,7 +4,7 @@ import { bytesOf, fieldsOf, listOf } from '../../../common/replies/reply.ts';
 import { grouped } from '../../../common/replies/units.ts';
 import { runOne } from './api.ts';
 import { useLoaded } from './hooks.ts';
-import { Bytes } from './parts.tsx';
+import { Bytes, Failure } from './parts.tsx';
 import { type Column, Table } from './table.tsx';
 
 /** An entry of SHARD LIST. */
@@ -39,12 +39,13 @@ export function Shards(): VNode | null {
     [],
     everyMs,
   );
+  if (error !== undefined) return <Failure text={`Cannot read the shards: ${error}`} />;
   if (value === undefined) return null;
   const shards = listOf(value[1]).map(fieldsOf);
   // A cell would truncate the reason, so it is shown below the table.
   const failing = shards.filter((shard) => textOf(shard, 'problem') !== '');
   return (
-    <section class={error ? 'stale' : ''}>
+    <section>
       <h3>Shards</h3>
       <p role="status">
         <Bytes of={bytesOf(listOf(value[0])[0])} />

@@ -4,16 +4,20 @@ import { useState } from 'preact/hooks';
 import { isUnicode, unicodeText } from '../../../common/base/byte-text.ts';
 import { bytesOf } from '../../../common/replies/reply.ts';
 import { bytes } from '../../../common/replies/units.ts';
-import { hexLines, indentedJson } from '../model/string-forms.ts';
+import {
+  hexLines,
+  indentedJson,
+  overhangBytes,
+  stringPageBytes as pageBytes,
+  textPage,
+} from '../model/string-forms.ts';
 import { runOne } from './api.ts';
-import { useEditing } from './changes.ts';
-import { Editor } from './editor.tsx';
+import { useEditing } from './editing/changes.ts';
+import { Editor } from './editing/editor.tsx';
 import { useLoaded } from './hooks.ts';
 import type { OpenKey } from './key.tsx';
 import { useMay } from './may.ts';
 import { Bytes, Empty, Failure, Loading, Tabs } from './parts.tsx';
-
-const pageBytes = 32_768;
 
 type Form = 'text' | 'json' | 'hex';
 
@@ -26,12 +30,17 @@ export function StringValue({ keyed }: { keyed: OpenKey }): VNode {
   const [chosen, setForm] = useState<Form>();
   // The edit is based on the value that the editor opened with, whatever is read later.
   const [edited, setEdited] = useState<string>();
-  const { again, error, value } = useLoaded(
-    async () => bytesOf(await runOne(['GETRANGE', name, start, start + pageBytes - 1], target)),
-    [name, start, revision],
-  );
-  if (value === undefined)
+  const {
+    again,
+    error,
+    value: page,
+  } = useLoaded(async () => {
+    const range = ['GETRANGE', name, start, start + pageBytes + overhangBytes - 1];
+    return { start, bytes: bytesOf(await runOne(range, target)) };
+  }, [name, start, revision]);
+  if (page === undefined)
     return error ? <Failure text={error} again={again} /> : <Loading what="the value" />;
+  const value = page.bytes.slice(0, pageBytes);
   const isWhole = size <= pageBytes;
   const json = isWhole && isUnicode(value) ? indentedJson(unicodeText(value)) : undefined;
   const form = chosen ?? (json !== undefined ? 'json' : 'text');
@@ -66,8 +75,10 @@ export function StringValue({ keyed }: { keyed: OpenKey }): VNode {
       ) : (
         <pre class="value">
           {form === 'json' && json}
-          {form === 'hex' && hexLines(value, start).join('\n')}
-          {form === 'text' && <TextOf value={value} max={pageBytes} />}
+          {form === 'hex' && hexLines(value, page.start).join('\n')}
+          {form === 'text' && (
+            <TextOf value={textPage(page.bytes, page.start)} max={page.bytes.length} />
+          )}
         </pre>
       )}
       {edited !== undefined && (

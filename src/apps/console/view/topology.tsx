@@ -48,7 +48,7 @@ export function TopologyView({ session }: ViewProps): VNode {
   const [started, setStarted] = useState<string | Migration>();
   const failure = loaded.error ? <Failure text={loaded.error} again={loaded.again} /> : undefined;
   if (topology === undefined) return failure ?? <Loading what="nodes" />;
-  const { group, kind, missing, moves, nodes } = topology;
+  const { group, nodes } = topology;
   const open = nodes.find((node) => node.id === openId);
   const here = nodes.find((node) => node.isHere);
   const managed = managedAs(topology);
@@ -76,14 +76,10 @@ export function TopologyView({ session }: ViewProps): VNode {
         )}
       </div>
       {checks > 0 && here && <Doctor key={checks} address={here.address} />}
-      {group && <GroupState group={group} />}
-      <Silent missing={missing} />
       {started && <Started what={started} />}
-      {kind === 'cluster' && <SlotStrip nodes={nodes} />}
-      {kind === 'cluster' && group && may('shard|list') && may('shard|status') && <Shards />}
-      <Moves moves={moves} nodes={nodes} />
-      <Nodes topology={topology} filter={filter} isStale={Boolean(loaded.error)} open={setOpenId} />
-      {group && may('raft|elections') && <Elections />}
+      {!failure && <Condition topology={topology} />}
+      <Nodes topology={topology} filter={filter} isStale={Boolean(failure)} open={setOpenId} />
+      {group && may('raft|elections') && !failure && <Elections />}
       {open && (
         <NodeDialog
           node={open}
@@ -91,9 +87,25 @@ export function TopologyView({ session }: ViewProps): VNode {
           session={session}
           close={() => setOpenId(undefined)}
           started={setStarted}
+          failure={failure}
         />
       )}
       {isAdding && <AddNode topology={topology} session={session} close={() => setAdding(false)} />}
+    </>
+  );
+}
+
+/** The statements that hold only while the topology is current. */
+function Condition({ topology }: { topology: Topology }): VNode {
+  const { group, kind, missing, moves, nodes } = topology;
+  const may = useMay();
+  return (
+    <>
+      {group && <GroupState group={group} />}
+      <Silent missing={missing} />
+      {kind === 'cluster' && <SlotStrip nodes={nodes} />}
+      {kind === 'cluster' && group && may('shard|list') && may('shard|status') && <Shards />}
+      <Moves moves={moves} nodes={nodes} />
     </>
   );
 }
@@ -110,6 +122,7 @@ function Nodes({ filter, isStale, open, topology }: NodesProps): VNode {
   const owners = ownersOf(topology.nodes);
   return (
     <>
+      {isStale && <p class="quiet">These were the nodes then. Their present state is unknown.</p>}
       {branches.length === 0 && <Empty>No node matches the filter.</Empty>}
       <ul class={isStale ? 'shards stale' : 'shards'} aria-label="Nodes">
         {branches.slice(0, groupsMax).map((branch) => (

@@ -141,6 +141,9 @@ export class Console implements HttpRoutes {
       case 'POST /api/commands':
         this.#run(question);
         return;
+      case 'POST /api/permissions':
+        respondWithPermissions(question);
+        return;
       case 'GET /api/history':
         if (!rejectIfForbidden(question, 'info')) {
           const since = numberIn(question.request.query, 'since');
@@ -301,9 +304,19 @@ export class Console implements HttpRoutes {
   }
 }
 
+function respondWithPermissions({ consoleLogin, request, respond }: AuthenticatedCall): void {
+  const { commands, database = 0 } = (jsonIn(request) ?? {}) as Readonly<Record<string, unknown>>;
+  const isDatabase = database === 0 || isLength(database);
+  if (!areCommands(commands) || commands.length > commandsMax || !isDatabase) {
+    respond(400, { error: 'Expected {"commands": [["SET", "key", "value"], ...], "database": 0}' });
+    return;
+  }
+  respond(200, { allowed: commands.map((words) => consoleLogin.mayRun(words, database)) });
+}
+
 /** Responds with 403 and returns true if the user may not run the command. */
 function rejectIfForbidden({ respond, consoleLogin }: AuthenticatedCall, command: string): boolean {
-  if (consoleLogin.mayRun(command)) return false;
+  if (consoleLogin.mayRun([command])) return false;
   const { user } = consoleLogin.credentials;
   respond(403, { error: `NOPERM User ${user} has no permissions to run the '${command}' command` });
   return true;

@@ -2,6 +2,7 @@
  * A logged-in console user. The user has a client connection to this server, and one to each other
  * node that the user views.
  */
+import { joinRequest } from '../../../database/engine/args.ts';
 import type { Session } from '../../../database/engine/session.ts';
 import { CommandQueue } from './command-queue.ts';
 import { commandOf, forbidden } from './forbidden.ts';
@@ -95,22 +96,20 @@ export class ConsoleLogin {
     return false;
   }
 
-  /** Returns the full names of all commands that the user may run, ignoring key permissions. */
+  /** Returns the full names of the commands that the user may run, at least with some keys. */
   commands(): string[] {
-    const names: string[] = [];
-    for (const command of this.#host.engine.registry.all()) {
-      const parts = command.subcommands.length === 0 ? [command] : command.subcommands;
-      names.push(...parts.map((part) => part.name).filter((name) => this.mayRun(name)));
-    }
-    return names;
+    const selectors = this.session?.user?.selectors;
+    const bare = joinRequest([]);
+    return [...this.#host.engine.registry.all()]
+      .flatMap((command) => (command.subcommands.length === 0 ? [command] : command.subcommands))
+      .filter((command) => selectors?.some((one) => one.allowsCommand(command, bare)) !== false)
+      .map(({ name }) => name);
   }
 
-  /** Returns true if the user's ACL allows a command, such as `slowlog|get`. */
-  mayRun(name: string): boolean {
+  /** Returns true if the user's ACL allows a request, which begins with a name like `acl|log`. */
+  mayRun(words: readonly string[], database = 0): boolean {
     const { session } = this;
-    return (
-      session !== undefined && this.#host.engine.acl.allows(session.user, [name], session.database)
-    );
+    return session !== undefined && this.#host.engine.acl.allows(session.user, words, database);
   }
 
   leave(): void {

@@ -15,8 +15,8 @@ import {
 } from '../../model/json-tree.ts';
 import { indentedJson } from '../../model/string-forms.ts';
 import { runAll } from '../api.ts';
-import { useEditing } from '../changes.ts';
-import { Editor } from '../editor.tsx';
+import { useEditing } from '../editing/changes.ts';
+import { Editor } from '../editing/editor.tsx';
 import { useLoaded } from '../hooks.ts';
 import type { OpenKey } from '../key.tsx';
 import { useMay } from '../may.ts';

@@ -3,10 +3,11 @@
  * escape sequences (see replies/text.ts). The user can also turn on escape sequences for any field.
  */
 import type { VNode } from 'preact';
-import { useId, useState } from 'preact/hooks';
-import { quoteText } from '../../../common/base/words.ts';
-import { bytesOfDraft, type Draft, draftOf } from '../../../common/replies/text.ts';
-import { Action, Dialog } from './parts.tsx';
+import { useContext, useId, useRef, useState } from 'preact/hooks';
+import { quoteText } from '../../../../common/base/words.ts';
+import { bytesOfDraft, type Draft, draftOf } from '../../../../common/replies/text.ts';
+import { Action, Dialog } from '../parts.tsx';
+import { UnsavedContext } from './unsaved.tsx';
 
 export interface BytesFieldProps {
   readonly name: string;
@@ -82,7 +83,7 @@ export interface EditorProps {
   readonly label: string;
   readonly save: (values: readonly string[]) => Promise<unknown>;
   readonly close: () => void;
-  readonly remove?: () => void;
+  readonly remove?: (() => void) | undefined;
 }
 
 export function Editor({ close, fields, label, more, remove, save, title }: EditorProps): VNode {
@@ -94,12 +95,14 @@ export function Editor({ close, fields, label, more, remove, save, title }: Edit
   const change = (at: number) => (draft: Draft) =>
     setDrafts((old) => old.map((other, i) => (i === at ? draft : other)));
   const nameOf = (at: number): string => fields[at]?.[0] ?? more?.[(at - fields.length) % 2] ?? '';
-  const store = async (): Promise<void> => {
-    await save(values.map((value) => value ?? ''));
+  const { leave, restore, saved } = useUnsaved(fields, drafts, setDrafts);
+  const cancel = (): void => {
+    leave();
     close();
   };
+  const store = (): Promise<void> => saved(() => save(values.map((it) => it ?? ''))).then(close);
   return (
-    <Dialog title={title} close={close}>
+    <Dialog title={title} close={cancel}>
       {drafts.map((draft, at) => (
         <BytesField
           key={at}
@@ -124,11 +127,50 @@ export function Editor({ close, fields, label, more, remove, save, title }: Edit
             Remove…
           </button>
         )}
-        <button type="button" onClick={close}>
+        {restore && (
+          <button type="button" onClick={restore}>
+            Restore my text
+          </button>
+        )}
+        <button type="button" onClick={cancel}>
           Cancel
         </button>
         <Action kind="main" label={label} isOff={isWrong} run={store} />
       </footer>
     </Dialog>
   );
+}
+
+/** Keeps the drafts if the dialog is left after a failed save, and restores those of another. */
+function useUnsaved(
+  fields: EditorProps['fields'],
+  drafts: readonly Draft[],
+  setDrafts: (drafts: Draft[]) => void,
+): {
+  leave(): void;
+  restore: (() => void) | false;
+  saved(save: () => Promise<unknown>): Promise<void>;
+} {
+  const [unsaved, keep] = useContext(UnsavedContext);
+  const isUnsaved = useRef(false);
+  const form = fields.map(([name]) => name).join();
+  const restore = (kept: readonly (Draft | undefined)[]): void => {
+    setDrafts(kept.map((draft, at) => draft ?? drafts[at]));
+    keep(undefined);
+    isUnsaved.current = true;
+  };
+  return {
+    leave() {
+      const typed = drafts.map((draft, at) =>
+        at < fields.length && bytesOfDraft(draft) === fields[at][1] ? undefined : draft,
+      );
+      if (isUnsaved.current && typed.some(Boolean)) keep({ form, drafts: typed });
+    },
+    restore: unsaved?.form === form && (() => restore(unsaved.drafts)),
+    async saved(save) {
+      isUnsaved.current = true;
+      await save();
+      isUnsaved.current = false;
+    },
+  };
 }
