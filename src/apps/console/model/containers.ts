@@ -146,12 +146,13 @@ const hash: Container = {
  */
 const removed = `\0removed by the console ${Math.random()}\0`;
 const searchedBytesMax = 64 * 1024;
+const searchedElementsMax = '100000';
 
 /** LREM alone removes the first or the last occurrence of a value, and needs no free memory. */
 function removalsByValue(key: string, { id, lengths, parts: [, value] }: Element): Change[] {
   if (lengths !== undefined || value.length > searchedBytesMax) return [];
   return ['1', '-1'].map((rank) => ({
-    bases: [{ command: ['LPOS', key, value, 'RANK', rank], reply: id }],
+    bases: [{ command: ['LPOS', key, value, 'RANK', rank, 'MAXLEN', searchedElementsMax], reply: id }],
     commands: [['LREM', key, rank, value]],
   }));
 }

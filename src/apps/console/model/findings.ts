@@ -35,6 +35,7 @@ const rowsOfInterest = 30;
 
 export function findingsOf(observed: Observed): Finding[] {
   const { topology } = observed;
+  const here = hasOtherNodes(observed) ? 'On this node: ' : '';
   const found = [
     refusalFindings(observed.info),
     healthFindings(observed.info),
@@ -43,17 +44,24 @@ export function findingsOf(observed: Observed): Finding[] {
     topology === undefined
       ? []
       : [...slotFindings(topology), ...topologyFindings(topology), ...reportedFindings(topology)],
-    [...limits(observed), ...speed(observed)].map((finding) =>
-      hasOtherNodes(observed) ? { ...finding, text: `On this node: ${finding.text}` } : finding,
-    ),
+    located([...limits(observed), ...cpu(observed)], here),
+    located(slowCommands(observed), isRaft(observed.info) ? 'On the leader: ' : here),
   ].flat();
   return found.sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'));
 }
 
 /** If true, the findings on memory, clients and speed do not cover the whole deployment. */
 export function hasOtherNodes({ info, topology }: Pick<Observed, 'info' | 'topology'>): boolean {
-  const isMember = ['cluster_enabled', 'raft_enabled'].some((name) => info.text(name) === '1');
-  return isMember || (topology?.nodes.length ?? 0) > 1;
+  return isRaft(info) || info.text('cluster_enabled') === '1' || (topology?.nodes.length ?? 0) > 1;
+}
+
+/** Every member of a Raft group shows the slow log of its leader. */
+export function isRaft(info: Info): boolean {
+  return info.text('raft_enabled') === '1';
+}
+
+function located(findings: readonly Finding[], where: string): Finding[] {
+  return findings.map((finding) => ({ ...finding, text: where + finding.text }));
 }
 
 function limits({ history, info }: Observed): Finding[] {
@@ -83,13 +91,15 @@ function limits({ history, info }: Observed): Finding[] {
   return found;
 }
 
-function speed({ history, isSlowCut, slow }: Observed): Finding[] {
+function cpu({ history }: Observed): Finding[] {
+  const share = history.recent('cpu', rowsOfInterest);
+  if (!(share > nearly)) return [];
+  const text = `The main thread is at ${Math.round(share * 100)}% CPU.`;
+  return [{ level: 'warn', text, view: 'commands?tab=slow' }];
+}
+
+function slowCommands({ isSlowCut, slow }: Observed): Finding[] {
   const found: Finding[] = [];
-  const cpu = history.recent('cpu', rowsOfInterest);
-  if (cpu > nearly) {
-    const text = `The main thread is at ${Math.round(cpu * 100)}% CPU.`;
-    found.push({ level: 'warn', text, view: 'commands?tab=slow' });
-  }
   const slowest = [...slow].sort((a, b) => b.micros - a.micros)[0];
   if (slowest !== undefined && slowest.micros >= slowMicros) {
     const often = `${isSlowCut ? 'At least ' : ''}${counted(slow.length, 'slow command')}`;

@@ -140,6 +140,7 @@ test('a finding says if it covers only one node, or only some slow commands', ()
     findingsOf({ info: new Info(fields), history: new History(), slow, isSlowCut }).at(-1)?.text;
   assert.match(String(textOf('', false)), /^1 slow command in/);
   assert.match(String(textOf('cluster_enabled:1', true)), /^On this node: At least 1 slow/);
+  assert.match(String(textOf('raft_enabled:1', false)), /^On the leader: 1 slow/);
 });
 
 test('command time is measured between two samples', () => {

@@ -19,7 +19,7 @@ import { backupText } from '../../../tools/doctor/rules/backup-findings.ts';
 import type { Finding } from '../../../tools/doctor/rules/health-findings.ts';
 import { clusterSummary } from '../model/cluster-summary.ts';
 import { type CommandTime, commandTimes } from '../model/command-time.ts';
-import { findingsOf, hasOtherNodes } from '../model/findings.ts';
+import { findingsOf, hasOtherNodes, isRaft } from '../model/findings.ts';
 import { History, secondsMs } from '../model/history.ts';
 import { memberFacts } from '../model/raft.ts';
 import { readSlowLog, type SlowCommand } from '../model/slow-log.ts';
@@ -71,7 +71,7 @@ export function Overview({ query }: ViewProps): VNode {
       {failure !== undefined && <Failure text={`Cannot read the server's status: ${failure}`} />}
       {findings.length > 0 && <Attention findings={findings} />}
       {findings.length === 0 && isKnown && <p class="fine">No problems detected.</p>}
-      {current && <Coverage isPartial={hasOtherNodes({ ...current, topology: topology.value })} />}
+      {current && <Coverage info={current.info} topology={topology.value} />}
       <div class="bar">
         <Tabs label="Time range" tabs={ranges} chosen={range} choose={choose} />
         <span class="quiet extra">Drag across a chart to see the events in that period.</span>
@@ -93,13 +93,16 @@ export function Overview({ query }: ViewProps): VNode {
 }
 
 /** Says what the overview leaves out. */
-function Coverage({ isPartial }: { isPartial: boolean }): VNode | null {
+function Coverage({ info, topology }: { info: Info; topology: Topology | undefined }): VNode | null {
+  const isPartial = hasOtherNodes({ info, topology });
+  const checks = isRaft(info) ? 'memory and CPU' : 'memory, CPU and slow commands';
   const mayReadSlowLog = useMay()('slowlog|get');
   if (!isPartial && mayReadSlowLog) return null;
   return (
     <p class="quiet">
       {isPartial &&
-        'The charts, the command times and the checks of memory, CPU and slow commands cover only this node. '}
+        `The charts, the command times and the checks of ${checks} cover only this node. `}
+      {isRaft(info) && "Slow commands are those of this group's leader. "}
       {!mayReadSlowLog && 'Slow commands are not checked, because you may not read the slow log.'}
     </p>
   );
