@@ -19,8 +19,8 @@ export function performancePage(run: Run): string {
   const head = `${headText('Performance', setting)}
 
 This page has a selection of the results. In the repository, \`bench/results/README.md\` has all of
-them, also for clusters, JSON, search, vectors and the sizing rule, and \`bench/README.md\` explains how to repeat
-the measurements. See also [Tuning](../operations/running.md#tuning).`;
+them, also for clusters, JSON, search, vectors and the sizing rule, and \`bench/README.md\`
+explains how to repeat the measurements. See also [Tuning](../operations/running.md#tuning).`;
   const texts = selection.map((selected) => selectedText(run, selected, setting));
   return `${unwrapped([head, ...texts].join('\n\n'))}\n`;
 }

@@ -152,7 +152,9 @@ const searchedElementsMax = '100000';
 function removalsByValue(key: string, { id, lengths, parts: [, value] }: Element): Change[] {
   if (lengths !== undefined || value.length > searchedBytesMax) return [];
   return ['1', '-1'].map((rank) => ({
-    bases: [{ command: ['LPOS', key, value, 'RANK', rank, 'MAXLEN', searchedElementsMax], reply: id }],
+    bases: [
+      { command: ['LPOS', key, value, 'RANK', rank, 'MAXLEN', searchedElementsMax], reply: id },
+    ],
     commands: [['LREM', key, rank, value]],
   }));
 }

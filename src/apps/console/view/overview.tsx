@@ -93,7 +93,13 @@ export function Overview({ query }: ViewProps): VNode {
 }
 
 /** Says what the overview leaves out. */
-function Coverage({ info, topology }: { info: Info; topology: Topology | undefined }): VNode | null {
+function Coverage({
+  info,
+  topology,
+}: {
+  info: Info;
+  topology: Topology | undefined;
+}): VNode | null {
   const isPartial = hasOtherNodes({ info, topology });
   const checks = isRaft(info) ? 'memory and CPU' : 'memory, CPU and slow commands';
   const mayReadSlowLog = useMay()('slowlog|get');
