@@ -129,6 +129,9 @@ function Expiry({ close, expiresMs, make, name }: ExpiryProps): VNode {
       </p>
       <footer>
         {mayPersist && <Action label="Remove TTL" run={apply('PERSIST', name)} />}
+        <button type="button" onClick={close}>
+          Cancel
+        </button>
         <Action kind="main" label="Set" isOff={!isNumber} run={apply('EXPIRE', name, seconds)} />
       </footer>
     </Dialog>
