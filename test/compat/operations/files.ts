@@ -30,6 +30,17 @@ export const touchTools = {
   link: 'find . -type f -exec ln {} {}.link ";" -exec rm {}.link ";"',
 };
 
+/** Each replaces the files of the current directory with copies, by way of the directory $1. */
+export const relocationTools = {
+  'cp-r': 'cp -r . "$1" && find . -mindepth 1 -delete && cp -r "$1/." .',
+  'cp-a': 'cp -a . "$1" && find . -mindepth 1 -delete && cp -a "$1/." .',
+  rsync: 'rsync -a ./ "$1" && find . -mindepth 1 -delete && rsync -a "$1/" .',
+  tar: 'tar -cf "$1" . && find . -mindepth 1 -delete && tar -xf "$1"',
+  chown: touchTools.chown,
+  // A sequence has its own UTS namespace.
+  hostname: 'hostname "host-$$"',
+};
+
 /** The step of the manual that follows each restore. */
 export const restoreMarks = {
   rdb: 'touch dump.rdb',

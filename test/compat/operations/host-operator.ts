@@ -13,6 +13,7 @@ import {
   directoryTools,
   type FileKind,
   fileNames,
+  relocationTools,
   restoreMarks,
   shell,
   touchTools,
@@ -55,6 +56,8 @@ export class HostOperator extends Operator {
         return yield* this.#stopWithoutSaving(server);
       case 'touch':
         return server.isUp ? undefined : shell(this.#dataOf(server), touchTools[step.tool]);
+      case 'relocate':
+        return this.#relocate(server, step.tool);
       case 'copy-out':
         return yield* this.#copyOut(server);
       case 'copy-back':
@@ -86,6 +89,15 @@ export class HostOperator extends Operator {
       yield* deployment.retry(sinceMs, `${server.name} does not exit`);
     }
     yield* deployment.stop(server, 'SIGKILL');
+  }
+
+  #relocate(server: Instance, tool: keyof typeof relocationTools): void {
+    if (server.isUp) return;
+    shell(
+      this.#dataOf(server),
+      `${relocationTools[tool]} && rm -rf "$1"`,
+      join(this.#copies, 'moved'),
+    );
   }
 
   *#copyOut(server: Instance): Task {

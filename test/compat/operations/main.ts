@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { shippedProgram } from '../../../scripts/bundle.ts';
 import { runSeed, whyImpossible } from './run-seed.ts';
-import { directorySeedMin } from './variations.ts';
+import { relocationSeedMin } from './variations.ts';
 
 // A sequence starts dozens of servers, which are mostly idle.
 process.env.STARLING_WARM_UP ??= 'no';
@@ -23,7 +23,7 @@ const { positionals, values } = parseArgs({
   allowPositionals: true,
 });
 const firsts =
-  positionals.length > 0 ? positionals.map(Number) : [randomInt(directorySeedMin, 1_000_000_000)];
+  positionals.length > 0 ? positionals.map(Number) : [randomInt(relocationSeedMin, 1_000_000_000)];
 const [count, jobs] = [Number(values.seeds ?? 1), Number(values.jobs ?? 4)];
 const isValid = [count, jobs, ...firsts].every((it) => Number.isSafeInteger(it) && it > 0);
 const complaint = values.help || !isValid ? usage : whyImpossible();

@@ -13,7 +13,7 @@ import type { Paths } from './processes.ts';
 import { drawPlan } from './variations.ts';
 
 const asRoot = process.getuid?.() === 0 ? [] : ['--map-root-user'];
-const isolated = [...asRoot, '--net', '--pid', '--mount-proc', '--kill-child'];
+const isolated = [...asRoot, '--net', '--uts', '--pid', '--mount-proc', '--kill-child'];
 const worker = join(import.meta.dirname, 'worker.ts');
 
 /** Returns why the comparison cannot run here, or false if it can. */

@@ -40,6 +40,9 @@ export class Safeguards {
         sentinels.every(({ isUp }) => isUp) &&
         running.some(isLinked);
       if (canFailOver) this.#crash = { server: primary, data: yield* deployment.dataOf(primary) };
+    } else if (step.is === 'relocate') {
+      // The replicas take files with new times for a restore.
+      if (step.tool === 'cp-r') this.#crash = undefined;
     } else if (!harmless.includes(step.is) && (step.is !== 'start' || step.rank !== 0)) {
       this.#crash = undefined;
     }

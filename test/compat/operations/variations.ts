@@ -9,7 +9,7 @@ import {
   drawSequence,
   type Settings,
 } from '../../../src/platforms/sim/operations/sequence.ts';
-import { copyTools, directoryTools, type FileKind, touchTools } from './files.ts';
+import { copyTools, directoryTools, type FileKind, relocationTools, touchTools } from './files.ts';
 import type { DnsState } from './name-server.ts';
 
 export type Step =
@@ -17,6 +17,8 @@ export type Step =
   | Readonly<
       | { is: 'nosave'; rank: number }
       | { is: 'touch'; rank: number; tool: keyof typeof touchTools }
+      /** Moves a stopped server's directory, which must not change the data that is served. */
+      | { is: 'relocate'; rank: number; tool: keyof typeof relocationTools }
       /** Copies the primary's files elsewhere, with their times. */
       | { is: 'copy-out' }
       | {
@@ -45,7 +47,9 @@ export interface Plan {
 /** Lower seeds mean the same as in the simulator. */
 const variedSeedMin = 100_000;
 /** Lower seeds restore no whole directory. */
-export const directorySeedMin = 200_000;
+const directorySeedMin = 200_000;
+/** Lower seeds move no directory. */
+export const relocationSeedMin = 400_000;
 const dnsStates = ['healthy', 'slow', 'failing'] as const;
 
 export function drawPlan(seed: number): Plan {
@@ -68,7 +72,20 @@ export function drawPlan(seed: number): Plan {
   );
   const steps = actions.flatMap((action) => vary(action, settings, random));
   const plan = { settings, steps, hasTraffic: random.chance(0.5) };
-  return seed < directorySeedMin ? plan : withDirectoryRestore(plan, random);
+  if (seed < directorySeedMin) return plan;
+  const varied = withDirectoryRestore(plan, random);
+  return seed < relocationSeedMin ? varied : withRelocations(varied, random);
+}
+
+/** A move directly follows a stop, because `cp -r` would drop the `touch` of a restore. */
+function withRelocations(plan: Plan, random: Prng): Plan {
+  const tools = Object.keys(relocationTools) as (keyof typeof relocationTools)[];
+  const steps = plan.steps.flatMap((step): Step[] => {
+    const stops = step.is === 'stop' || step.is === 'kill' || step.is === 'nosave';
+    if (!stops || !random.chance(0.6)) return [step];
+    return [step, { is: 'relocate', rank: step.rank, tool: random.pick(tools) }];
+  });
+  return { ...plan, steps };
 }
 
 /** Also draws the file system. */
