@@ -332,20 +332,33 @@ test('copy makes a consistent database while writes and rewrites continue', asyn
   }
 });
 
-test('a full disk is an error event, and acknowledges nothing', onUnix, async (t) => {
+test('a full disk is an error event, and a reply waits for it', onUnix, async (t) => {
   const code = `
     import { execFileSync } from 'node:child_process';
     const db = await open(directory, { keepsProcess: true });
     await db.call('SET', 'a', 1);
-    const failed = once(db, 'error');
     process.on('SIGXFSZ', () => {});
-    execFileSync('prlimit', ['--pid', String(process.pid), '--fsize=4096']);
-    console.log(await db.call('SET', 'b', 'x'.repeat(5000)).catch(() => 'refused'));
-    console.log((await failed)[0].message.split('failed: ')[1]);
-    console.log(await db.call('GET', 'a'), await db.close().catch(() => 'rejected'));`;
+    const limit = (bytes) => execFileSync('prlimit', ['--pid=' + process.pid, '--fsize=' + bytes + ':']);
+    const push = async (bytes) => {
+      const failed = once(db, 'error');
+      limit(bytes);
+      const reply = db.call('RPUSH', 'jobs', 'x'.repeat(5000)).catch(() => 'lost');
+      return { reply, error: (await failed)[0].message.split('failed: ')[1] };
+    };
+    const first = await push(4096);
+    const other = connect(db).on('error', () => {});
+    console.log(first.error);
+    console.log(await other.get('a'), await other.rpush('jobs', 'y').catch(() => 'refused'));
+    other.disconnect();
+    limit('unlimited');
+    console.log(await first.reply, await db.call('LLEN', 'jobs'));
+    const second = await push(8192);
+    db.on('error', () => {});
+    console.log(await db.close().catch(() => 'rejected'), await second.reply);`;
   if (!fs.existsSync('/usr/bin/prlimit')) return t.skip('needs prlimit');
   const application = new Application(t, scratchDirectory(t), code);
-  const [status, reply, error, end] = await application.end();
-  assert.deepEqual([status, reply, end], ['0', 'refused', '1 rejected'], application.errors);
+  const [status, error, ...replies] = await application.end();
+  const expected = ['0', '1 refused', '1 1', 'rejected lost'];
+  assert.deepEqual([status, ...replies], expected, application.errors);
   assert.match(error, /^MISCONF Errors writing to the AOF file/);
 });

@@ -7,8 +7,8 @@
  * (2) With `appendfsync always` or a strict writer, that also goes for the writes of other clients.
  * (3) A write that the disk has refused has been applied, and reaches the file when the disk
  *     recovers, so its reply waits for that. A client that was disconnected would send it again,
- *     and get an error for a write that has taken effect. Only a strict writer cannot wait, because
- *     it would hold the replies of all readers too.
+ *     and get an error for a write that has taken effect. Meanwhile, (2) is suspended, so that the
+ *     other clients can still read.
  */
 import {
   type CommitBarrier,
@@ -33,17 +33,19 @@ export class FsyncPolicy implements CommitPolicy {
 
   holdFor(session: Session): Hold | undefined {
     const { writer } = this.#log;
-    if (!this.#awaitsWrite(session) || !this.#canWait) return undefined;
+    if (!this.#awaitsWrite(session) || !writer.isOpen) return undefined;
+    const { loggedAt } = session;
+    if (writer.problem !== undefined && loggedAt <= writer.safeAt) return undefined;
     this.hasHolds = true;
-    return new OffsetHold(writer.endAt, this.#safeAt);
+    return new OffsetHold(writer.endAt, () => this.#safeAt(loggedAt));
   }
 
   /**
    * Called when the buffered changes cannot be written. An error would be as wrong as an
-   * acknowledgement, so the clients that cannot wait are disconnected; see (3).
+   * acknowledgement, so the clients are disconnected if the file is gone for good; see (3).
    */
   dropReplies(sessions: Iterable<Session>): void {
-    if (this.#canWait) return;
+    if (this.#log.writer.isOpen) return;
     for (const session of [...sessions]) {
       const { carrier, heldOutput, reply } = session;
       const hasOutput = reply.length + (heldOutput?.length ?? 0) > 0;
@@ -63,11 +65,10 @@ export class FsyncPolicy implements CommitPolicy {
     return endAt > safeAt && (loggedAt > safeAt || syncsAlways || isStrict);
   }
 
-  get #canWait(): boolean {
-    const { isOpen, isStrict, problem } = this.#log.writer;
-    return isOpen && !(isStrict && problem !== undefined);
+  /** `loggedAt` is the end of the client's own writes. */
+  #safeAt(loggedAt: number): number {
+    const { isOpen, problem, safeAt } = this.#log.writer;
+    const waits = isOpen && (problem === undefined || loggedAt > safeAt);
+    return waits ? safeAt : Number.POSITIVE_INFINITY;
   }
-
-  readonly #safeAt = (): number =>
-    this.#canWait ? this.#log.writer.safeAt : Number.POSITIVE_INFINITY;
 }
