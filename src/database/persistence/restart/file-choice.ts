@@ -61,8 +61,11 @@ type Row = readonly [loads: FileChoice['loads'], because: string, applies: (it: 
 
 const isDefault = ({ setting }: Facts): boolean => setting === 'default';
 const isAlone = ({ rdb }: Facts): boolean => rdb === undefined;
-const lacksAof = ({ aof, isRdbReplaced, knowsAof, newer }: Facts): boolean =>
-  aof === undefined || (aof.isUnused && (!knowsAof || isRdbReplaced || newer === 'rdb'));
+/** An AOF without writes counts only if the last run began it after deleting the data. */
+const lacksAof = ({ aof, aofUse, isRdbReplaced, knowsAof, newer }: Facts): boolean => {
+  const isStray = newer === 'rdb' || (newer === 'neither' && aofUse === 'off');
+  return aof === undefined || (aof.isUnused && (!knowsAof || isRdbReplaced || isStray));
+};
 /** A file of 0 bytes counts as empty but may have lost its data, so a plain server must read it. */
 const mayIgnoreRdb = (it: Facts): boolean =>
   isAlone(it) || (it.setting === 'yes' && it.rdb?.isEmpty === true);

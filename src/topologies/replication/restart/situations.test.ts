@@ -62,6 +62,11 @@ const choices: readonly (readonly [name: string, Survey, loads: string])[] = [
     { ...crashed, ...otherRdb, ...unusedAof },
     'rdb rdb rdb rdb rdb rdb',
   ],
+  [
+    'an older directory that was copied over an unused AOF',
+    { ...after('off', 'rdb', 0), aof: { extent: [2, 2, 90], isUnused: true } },
+    'rdb rdb rdb rdb rdb rdb',
+  ],
 
   ['an AOF from Redis', { ...crashed, ...noRdb, ...noRecord }, 'aof aof aof aof rdb+ rdb+'],
   ['only the AOF of the last run', { ...crashed, ...noRdb }, 'aof aof aof aof rdb+ rdb+'],
