@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import type { OpenOptions } from '../../../src/api/embedded/index.ts';
+import { parseRecord } from '../../../src/database/persistence/restart/record.ts';
 import { until } from '../../until.ts';
 import { scratchDirectory } from '../program.ts';
 import { Application, open, root, runOnce, testModes, tool } from './application.ts';
@@ -18,6 +19,9 @@ const increment = 'appendonlydir/appendonly.aof.1.incr.aof';
 
 const namesIn = (directory: string): string[] =>
   fs.readdirSync(directory, { recursive: true, encoding: 'utf8' });
+
+const syncedBytesIn = (directory: string): number =>
+  parseRecord(fs.readFileSync(join(directory, '.dump.rdb.state'), 'latin1'))?.embedded?.syncedBytes ?? 0;
 
 test('short runs continue one change log, which has all their writes', async (t) => {
   const [directory, backupTo] = [scratchDirectory(t), scratchDirectory(t)];
@@ -88,9 +92,8 @@ test('a script that just ends syncs its last write', async (t) => {
     const directory = scratchDirectory(t);
     const code = `await (await open(directory, { inline: ${inline} })).call('SET', 'a', 1)`;
     assert.deepEqual(await new Application(t, directory, code).end(), ['0']);
-    const record = JSON.parse(fs.readFileSync(join(directory, '.starling/last-run.json'), 'utf8'));
-    assert.equal(record.syncedBytes, fs.statSync(join(directory, increment)).size);
-    assert(record.syncedBytes > 0);
+    assert.equal(syncedBytesIn(directory), fs.statSync(join(directory, increment)).size);
+    assert(syncedBytesIn(directory) > 0);
   }
 });
 
@@ -116,15 +119,15 @@ test('a killed run has recorded its synced writes and its own RDB file', async (
     console.log(await db.call('SAVE')); stay();`;
   const application = new Application(t, directory, code);
   await application.line();
-  const record = join(directory, '.starling/last-run.json');
-  await until(() => JSON.parse(fs.readFileSync(record, 'utf8')).syncedBytes > 8192);
+  await until(() => syncedBytesIn(directory) > 8192);
   await application.kill();
   const synced = fs.readFileSync(path);
   fs.writeFileSync(path, Buffer.from(synced).fill(0, 4096, 8192));
   await assert.rejects(runOnce(directory, ['PING']), /Bad file format/);
   fs.writeFileSync(path, synced);
   assert.equal(await runOnce(directory, ['LLEN', 'list']), 1000);
-  assert(!fs.existsSync(join(directory, 'dump.rdb.ignored')));
+  await runOnce(directory, ['SAVE']);
+  assert(!namesIn(directory).some((name) => name.includes('previous')));
 });
 
 test('an RDB file that an earlier release saved is neither loaded nor changed', async (t) => {
@@ -133,7 +136,7 @@ test('an RDB file that an earlier release saved is neither loaded nor changed', 
   await runOnce(directory, ['SAVE']);
   const saved = fs.readFileSync(rdb);
   // The first releases wrote no records.
-  fs.rmSync(join(directory, '.starling'), { recursive: true });
+  fs.rmSync(join(directory, '.dump.rdb.state'));
   await runOnce(directory, ['INCR', 'runs']);
   await tool('starling-cli', '--dir', directory, 'INCR', 'runs');
   assert.equal(await runOnce(directory, ['INCR', 'runs']), 3);
@@ -156,13 +159,11 @@ test('an RDB file that is copied in is loaded or refused, and never overwritten'
   await runOnce(unused, ['PING']);
   fs.writeFileSync(join(unused, 'dump.rdb'), dump);
   assert.equal(await runOnce(unused, ['GET', 'from']), 'the dump');
-  const savedSeconds = Math.floor(Date.now() / 1000);
-  await until(() => Date.now() / 1000 >= savedSeconds + 1);
   await runOnce(used, ['SET', 'from', 'the AOF']);
   fs.writeFileSync(join(used, 'dump.rdb'), dump);
   await assert.rejects(
     runOnce(used, ['PING']),
-    /dump\.rdb is not loaded.*move that directory away/,
+    /may have different data.* move \S+dump\.rdb away.* move \S+appendonlydir away/,
   );
   fs.rmSync(join(used, 'appendonlydir'), { recursive: true });
   assert.equal(await runOnce(used, ['GET', 'from']), 'the dump');

@@ -209,6 +209,7 @@ export class EmbeddedServer {
   #listen(server: Server): void {
     syncNow(server);
     this.#files?.removeObsolete();
+    this.#files?.afterLoad();
     this.#files?.record();
     if (!server.aof.log.isOurs()) return;
     if (this.#files !== undefined) this.#keepRecord(server, this.#files);
@@ -232,7 +233,7 @@ export class EmbeddedServer {
 
   #keepRecord(server: Server, files: DataFiles): void {
     server.platform.clock.after(recordMs, () => {
-      server.event(() => files.update());
+      server.event(() => files.record());
       this.#keepRecord(server, files);
     });
   }

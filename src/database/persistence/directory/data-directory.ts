@@ -123,16 +123,6 @@ export class DataDirectory {
     return failed;
   }
 
-  /** Like `keepCopy`, for a file that is never changed in place, so that a link is enough. */
-  keepLink(original: string, name: string): Failure | undefined {
-    const temporary = this.temporaryPath('copy');
-    if (this.disk.linkNow(original, temporary) !== undefined) return this.keepCopy(original, name);
-    const failed = this.keep(temporary, this.pathOf(name));
-    // Renaming a link to another link of the same file leaves both.
-    this.disk.unlinkNow(temporary);
-    return failed;
-  }
-
   /** Publishes `text` as the kept file `name`. */
   keepText(name: string, text: string): Failure | undefined {
     assert(parseKeptName(name, this.#names) !== undefined, 'directory: a kept file can be found');

@@ -53,7 +53,8 @@ export const streamTailName = 'replication-tail';
 export const raftDirectoryName = 'raft';
 export const divergenceName = 'divergence.rdb';
 export const damagedSuffix = '.damaged';
-export const ignoredSuffix = '.ignored';
+/** Releases up to 0.9.0 gave this to an RDB file that an embedded database did not load. */
+const ignoredSuffix = '.ignored';
 /** Captures the Unix time in milliseconds, three replication offsets and a number of commands. */
 export const lostWritesPattern = /^lost-writes-(\d+)-(\d+)-(\d+)-(\d+)-(\d+)\.aof$/;
 const infix = '.previous-';

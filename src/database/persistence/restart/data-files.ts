@@ -13,7 +13,7 @@ import type { Platform } from '../../../common/platform/platform.ts';
 import type { Config } from '../../engine/config/config.ts';
 import type { EngineLog } from '../../engine/engine.ts';
 import type { AppendOnlyLog } from '../aof/log.ts';
-import type { Manifest } from '../aof/manifest.ts';
+import { lastIncrement, type Manifest } from '../aof/manifest.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import type { Move } from '../directory/publish.ts';
 import {
@@ -67,8 +67,6 @@ const pathsMax = 64;
 export class DataFiles {
   /** True if a rewrite must not delete the AOF that is on disk. */
   keepsAof = false;
-  /** The fingerprint of an RDB file that the program around the server knows to be in the AOF. */
-  loggedRdb: string | undefined;
   readonly #server: DataFilesHost;
   readonly #rdbWritten: () => void;
   /** The fingerprints of the RDB files that may be overwritten, by path. */
@@ -104,6 +102,12 @@ export class DataFiles {
     return surveyRdb(this.#server.platform.disk, this.rdbPath);
   }
 
+  /** True if the RDB file may have data that the server has not loaded. */
+  get isRdbForeign(): boolean {
+    const { rdb } = this;
+    return rdb?.isEmpty === false && rdb.fingerprint !== this.#own.get(this.rdbPath);
+  }
+
   get #aof(): FoundAof | undefined {
     const { directory, manifest } = this.#server.aof.log;
     return surveyAof(directory, manifest);
@@ -121,7 +125,7 @@ export class DataFiles {
     if (survey.record !== undefined) this.#written = survey.isCurrent ? textOf(survey.record) : '-';
     this.#ownRdb(this.rdbPath);
     if (survey.mustRewrite) this.#write({});
-    this.#record = { ...this.#record, end: 'crash', finalAofBytes: undefined };
+    this.#record = { ...this.#record, end: 'crash', finalAofBytes: undefined, embedded: undefined };
     return survey;
   }
 
@@ -138,7 +142,8 @@ export class DataFiles {
   }
 
   get #setting(): Setting {
-    const { config, raft } = this.#server;
+    const { aof, config, raft } = this.#server;
+    if (aof.whyRequired !== undefined) return 'embedded';
     // In Raft mode, `appendonly` has no other effect, so the configuration may omit it.
     if (raft !== undefined && this.#aof === undefined) return 'no';
     if (raft !== undefined && !config.bool('appendonly')) return 'default';
@@ -148,19 +153,12 @@ export class DataFiles {
     return saves ? 'save' : 'cache';
   }
 
-  /** Returns what `choose` would decide. The manifest must have been read. */
-  preview(): FileChoice {
-    const choice = chooseFile(this.#found, this.#setting);
-    const isLogged = choice.loads === 'aof' && this.rdb?.fingerprint === this.loggedRdb;
-    return isLogged ? { ...choice, isOtherUnique: false } : choice;
-  }
-
   /** Decides which file to load, and warns about the other. An AOF that is loaded stays on. */
   choose(): 'rdb' | 'aof' | Failure {
     const { aof, config } = this.#server;
     const found = this.#found;
     const setting = this.#setting;
-    let choice = this.preview();
+    let choice = chooseFile(found, setting);
     const mayBeInUse = found.aof !== undefined && !wantsAof(setting);
     this.#isAofTaken = mayBeInUse && aof.log.lock.takeNow() !== undefined;
     if (this.#isAofTaken) choice = { loads: 'rdb', because: '', isOtherUnique: true };
@@ -232,11 +230,12 @@ export class DataFiles {
 
   #refusal({ because }: FileChoice): Failure {
     const { aofPath, rdbPath } = this;
+    const isEmbedded = this.#setting === 'embedded';
+    const how = isEmbedded ? `move ${rdbPath} away` : 'start the server once with --appendonly yes';
     return new Failure(
       'EINVAL',
       `${rdbPath} and the AOF in ${aofPath} may have different data, and ${because}. To load ` +
-        `the AOF, start the server once with --appendonly yes. To load the RDB file, move ` +
-        `${aofPath} away. Exiting.`,
+        `the AOF, ${how}. To load the RDB file, move ${aofPath} away. Exiting.`,
     );
   }
 
@@ -340,9 +339,8 @@ export class DataFiles {
   }
 
   get #aofUse(): AofUse {
-    const { aof, config } = this.#server;
-    if (!config.bool('appendonly')) return 'off';
-    if (aof.whyRequired !== undefined) return 'sole';
+    if (!this.#server.config.bool('appendonly')) return 'off';
+    if (this.#start.setting === 'embedded') return 'sole';
     return wantsAof(this.#start.setting) ? 'on' : 'switched';
   }
 
@@ -351,6 +349,14 @@ export class DataFiles {
   /** Records what concerns replication. */
   note(peers: PeerRecord | undefined): void {
     if (this.#survey !== undefined) this.#write({ peers });
+  }
+
+  /** Records how much of the AOF is on disk; see `EmbeddedRecord`. */
+  noteSynced(backup: string): void {
+    const { log } = this.#server.aof;
+    if (log.state !== 'on' || !log.isOurs()) return;
+    const increment = lastIncrement(log.manifest)?.name ?? '';
+    this.#write({ embedded: { increment, syncedBytes: log.writer.syncedFileBytes, backup } });
   }
 
   ended(end: RunEnd, peers: PeerRecord | undefined): void {
@@ -379,14 +385,16 @@ export class DataFiles {
     this.#record = record;
     const hasAof = record.manifest !== undefined || record.relation.extent[2] > 0;
     const hasReaders = record.peers !== undefined || config.bool('restore-if-empty');
-    const isDefault = this.#start.setting === 'default';
+    const { setting } = this.#start;
+    const isDefault = setting === 'default';
     if (raft !== undefined || this.#isAofTaken || this.#recordPath === undefined) return;
     const text = textOf(record);
     const isNeeded = hasAof || hasReaders || isDefault || this.#written !== '';
     if (!isNeeded || text === this.#written) return;
     this.#written = text;
     // If `appendonly yes` decides, a lost record costs only a copy of the RDB file.
-    const isStated = this.#start.setting === 'yes' && record.relation.newer !== 'rdb';
+    const isYes = setting === 'yes' || (setting === 'embedded' && record.before === undefined);
+    const isStated = isYes && record.relation.newer !== 'rdb';
     const overrules = isDefault || (hasAof && !isStated);
     const sync = isDecisive && overrules ? 'now' : hasReaders ? 'later' : 'never';
     const failed = writeRecord(platform, this.#recordPath, { record, sync });

@@ -30,8 +30,11 @@ export interface Survey {
   readonly knowsAof: boolean;
 }
 
-/** What the configuration states. `cache` is `save ""`, and `off` is that with `appendonly no`. */
-export type Setting = 'yes' | 'no' | 'off' | 'save' | 'cache' | 'default';
+/**
+ * What the configuration states. `cache` is `save ""`, and `off` is that with `appendonly no`.
+ * `embedded` is a `yes` that no operator has stated, and whose warnings nobody reads.
+ */
+export type Setting = 'yes' | 'embedded' | 'no' | 'off' | 'save' | 'cache' | 'default';
 
 export interface FileChoice {
   readonly loads: 'rdb' | 'aof' | 'neither';
@@ -60,6 +63,7 @@ interface Facts extends Survey {
 type Row = readonly [loads: FileChoice['loads'], because: string, applies: (it: Facts) => boolean];
 
 const isDefault = ({ setting }: Facts): boolean => setting === 'default';
+const isYes = ({ setting }: Facts): boolean => setting === 'yes' || setting === 'embedded';
 const isAlone = ({ rdb }: Facts): boolean => rdb === undefined;
 /** An AOF without writes counts only if the last run began it after deleting the data. */
 const lacksAof = ({ aof, aofUse, isRdbReplaced, knowsAof, newer }: Facts): boolean => {
@@ -68,7 +72,7 @@ const lacksAof = ({ aof, aofUse, isRdbReplaced, knowsAof, newer }: Facts): boole
 };
 /** A file of 0 bytes counts as empty but may have lost its data, so a plain server must read it. */
 const mayIgnoreRdb = (it: Facts): boolean =>
-  isAlone(it) || (it.setting === 'yes' && it.rdb?.isEmpty === true);
+  isAlone(it) || (isYes(it) && it.rdb?.isEmpty === true);
 /** True if the RDB file has every write of the AOF, and perhaps more. */
 const rdbHasAll = ({ isRdbReplaced, newer }: Facts): boolean =>
   !isRdbReplaced && (newer === 'same' || newer === 'rdb');
@@ -86,7 +90,7 @@ const verdicts: readonly Row[] = [
   ['aof', 'there is no data', (it) => it.wantsAof && lacksAof(it) && mayIgnoreRdb(it)],
   ['rdb', 'there is no AOF with data', lacksAof],
   ['rdb', 'the AOF has no data', (it) => !it.wantsAof && it.aof?.isUnused === true],
-  ['aof', 'appendonly is yes', (it) => isAlone(it) && it.setting === 'yes'],
+  ['aof', 'appendonly is yes', (it) => isAlone(it) && isYes(it)],
   [
     'rdb',
     'the last run did not use the AOF',
@@ -110,7 +114,12 @@ const verdicts: readonly Row[] = [
   ['rdb', 'it was saved after the AOF had stopped', rdbHasAll],
 
   // The operator has chosen.
-  ['aof', 'appendonly is yes', (it) => it.setting === 'yes'],
+  [
+    'neither',
+    'the RDB file is not the one that the last run left',
+    (it) => it.setting === 'embedded' && it.isRdbReplaced && it.isRdbChosen && !mayIgnoreRdb(it),
+  ],
+  ['aof', 'appendonly is yes', isYes],
   ['rdb', 'it has been restored', isRdbPutBack],
   [
     'neither',
@@ -133,7 +142,7 @@ export function chooseFile(survey: Survey, setting: Setting): FileChoice {
 }
 
 export function wantsAof(setting: Setting): boolean {
-  return setting === 'yes' || setting === 'default';
+  return setting === 'yes' || setting === 'embedded' || setting === 'default';
 }
 
 function isOtherUnique(facts: Facts, loads: FileChoice['loads']): boolean {

@@ -51,8 +51,8 @@ export function surveyRecord(aof: AofDirectory, directory: string, rdbName: stri
   const stored = parseRecord(state);
   if (stored === undefined) {
     const [own, history] = ['own', 'history'].map((it) => readText(disk, `.${rdbName}.${it}`));
-    const isEmbedded = !(disk.statNow('.starling/last-run.json') instanceof Failure);
-    const old = readOldRecords({ state, own, history, isEmbedded }, files);
+    const lastRun = readText(disk, '.starling/last-run.json');
+    const old = readOldRecords({ state, own, history, lastRun }, files);
     const mustRewrite = old.knowsAof && files.manifest === undefined;
     return { ...files, ...old, mustRewrite, isCurrent: false };
   }

@@ -3,7 +3,7 @@
  * file knows those formats.
  */
 import type { FoundRdb, Survey } from './file-choice.ts';
-import { blankRecord, type PeerRecord, type RunEnd, type RunRecord, stampOf } from './record.ts';
+import { blankRecord, checksumOf, type PeerRecord, type RunEnd, type RunRecord, stampOf } from './record.ts';
 
 export interface OldTexts {
   /** `.DBFILENAME.state`: how the AOF related to the RDB file. */
@@ -12,8 +12,8 @@ export interface OldTexts {
   readonly own: string;
   /** `.DBFILENAME.history`: the RDB file of a server with `restore-if-empty`. */
   readonly history: string;
-  /** True if the directory has `.starling/last-run.json`. */
-  readonly isEmbedded: boolean;
+  /** `.starling/last-run.json`: the files of an embedded database. */
+  readonly lastRun: string;
 }
 
 const statePattern =
@@ -26,6 +26,7 @@ type Files = Pick<Survey, 'manifest' | 'rdb'>;
 
 export function readOldRecords(texts: OldTexts, files: Files): Pick<Survey, 'knowsAof' | 'record'> {
   const { manifest, rdb } = files;
+  const embedded = embeddedIn(texts.lastRun, rdb);
   const state = relationIn(texts, rdb);
   const peers = peersIn(texts.own, files);
   const [, size, modifiedMs] = /^rdb (\d+) (\d+)/m.exec(texts.history) ?? [];
@@ -33,18 +34,18 @@ export function readOldRecords(texts: OldTexts, files: Files): Pick<Survey, 'kno
   const isBackedUp =
     rdb?.fingerprint.startsWith(`${size} `) === true &&
     Math.floor(rdb.modifiedMs / 1000) === Math.floor(Number(modifiedMs) / 1000);
-  const isKnown = state !== undefined || peers !== undefined || isBackedUp || texts.isEmbedded;
+  const isKnown = (state ?? peers ?? embedded) !== undefined || isBackedUp;
   const record: RunRecord = {
     ...blankRecord,
     rdb: stampOf(rdb),
     savedMs: rdb?.modifiedMs ?? 0,
     manifest,
-    ...state,
-    ...(texts.isEmbedded && { aofUse: 'sole' }),
+    ...(state ?? embedded),
+    ...(embedded && { aofUse: 'sole', embedded: embedded.embedded }),
     end: isBackedUp ? 'crash' : 'saved',
     peers,
   };
-  const knowsAof = state !== undefined || (isBackedUp && manifest === undefined);
+  const knowsAof = (state ?? embedded) !== undefined || (isBackedUp && manifest === undefined);
   return { record: isKnown ? record : undefined, knowsAof };
 }
 
@@ -61,12 +62,29 @@ function relationIn(
   const newer = mayBeReplayed ? 'neither' : (word as 'rdb' | 'aof' | 'same');
   // The extent 0 0 0 was recorded after an AOF that was too short had been loaded.
   const isOff = newer === 'rdb' && extent.some((part) => part > 0);
-  const isOther = fingerprint !== (rdb?.fingerprint ?? '');
   return {
-    ...(isOther && { rdb: fingerprint === '' ? undefined : { fingerprint, modifiedMs: 0 } }),
+    rdb: stampFor(fingerprint, rdb),
     relation: { newer, extent },
     aofUse: switchedOn === '1' ? 'switched' : isOff ? 'off' : 'on',
   };
+}
+
+function stampFor(fingerprint: string, found: FoundRdb | undefined): RunRecord['rdb'] {
+  if (fingerprint === found?.fingerprint) return stampOf(found);
+  return fingerprint === '' ? undefined : { fingerprint, modifiedMs: 0 };
+}
+
+function embeddedIn(text: string, found: FoundRdb | undefined): Partial<RunRecord> | undefined {
+  try {
+    const { backup, increment, rdb, syncedBytes } = JSON.parse(text);
+    return {
+      rdb: stampFor(rdb, found),
+      relation: { ...blankRecord.relation, newer: 'aof' },
+      embedded: { increment, syncedBytes, backup: checksumOf(backup ?? '') },
+    };
+  } catch {
+    return undefined;
+  }
 }
 
 function peersIn(text: string, { manifest, rdb }: Files): PeerRecord | undefined {

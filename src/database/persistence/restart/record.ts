@@ -22,6 +22,7 @@ export interface RunRecord {
   readonly end: RunEnd;
   /** The size of the AOF at a shutdown. With any other size, someone has edited it. */
   readonly finalAofBytes?: number | undefined;
+  readonly embedded?: EmbeddedRecord | undefined;
   /** Only a server that has taken part in replication has this. */
   readonly peers?: PeerRecord | undefined;
 }
@@ -52,6 +53,15 @@ export type AofUse =
 
 /** `saved` and `unsaved` are shutdowns with and without a final snapshot. */
 export type RunEnd = 'crash' | 'saved' | 'unsaved' | 'nosave';
+
+/** What an embedded database needs to do without an operator. */
+export interface EmbeddedRecord {
+  /** The last AOF file, and how much of it was on disk. */
+  readonly increment: string;
+  readonly syncedBytes: number;
+  /** The checksum of the backup directives. */
+  readonly backup: string;
+}
 
 export interface PeerRecord {
   /** False while a file counts as restored, which lasts until the server is in sync again. */

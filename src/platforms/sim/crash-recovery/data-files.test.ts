@@ -400,10 +400,9 @@ test('a snapshot that an embedded database saved is kept if its AOF is cut', () 
   const { length } = node.content(increment);
   node.fill(20);
   node.ask('SHUTDOWN');
-  const fingerprint = node.server?.dataFiles.rdb?.fingerprint;
   const cut = node.content(increment).slice(0, length);
-  node.prepared = ({ dataFiles }) => {
-    dataFiles.loggedRdb = fingerprint;
+  node.prepared = ({ aof }) => {
+    aof.whyRequired = 'it is embedded';
   };
   assert.equal(
     node.restart('yes', (platform) => putFile(platform, increment, cut)),

@@ -244,13 +244,13 @@ function aside(args: string, rest: Omit<Operation, 'args'>): Operation {
 }
 
 /** Like `open()`, which gives up the original only if it has a copy. */
-function keptByOpen(how: 'keepCopy' | 'keepLink'): Operation {
+function keptByOpen(): Operation {
   return aside(rdb, {
     keeps: true,
     prepare: (trial) => trial.platform?.disk.replaceTextNow('/original', precious),
     act: (trial) =>
       trial.inside(({ directory }) => {
-        trial.hasErrorReply = directory[how]('/original', 'dump.rdb.ignored') !== undefined;
+        trial.hasErrorReply = directory.keepCopy('/original', 'dump.rdb.ignored') !== undefined;
         if (!trial.hasErrorReply) directory.disk.replaceTextNow('/original', '');
       }),
   });
@@ -361,8 +361,7 @@ const operations: Readonly<Record<string, Operation>> = {
       },
     },
   ),
-  'a copy for open()': keptByOpen('keepCopy'),
-  'a link for open()': keptByOpen('keepLink'),
+  'a copy for open()': keptByOpen(),
   'losing small slots': lostSlots(1, /lost-writes/),
   'losing a large slot': lostSlots(1001, /lost-slots/),
   'a Raft snapshot': aside(raft, { only: /snapshot|syncDirectory/, act: takeRaftSnapshot }),

@@ -44,8 +44,10 @@ const shutDown = after('on', 'same', 500);
 const crashed = after('on', 'same', 400);
 const switchedOn = after('switched', 'aof', 90);
 const stopped = after('off', 'rdb', 500);
-const old = (state: string, isEmbedded = false) =>
-  readOldRecords({ state, own: '', history: '', isEmbedded }, { rdb, manifest });
+const old = (state: string, lastRun = '') =>
+  readOldRecords({ state, own: '', history: '', lastRun }, { rdb, manifest });
+const lastRun = (fingerprint: string): string =>
+  JSON.stringify({ seconds: 1, rdb: fingerprint, increment: 'a', syncedBytes: 7, backup: '' });
 
 const settings: readonly Setting[] = ['default', 'yes', 'no', 'save', 'cache', 'off'];
 
@@ -79,7 +81,7 @@ const choices: readonly (readonly [name: string, Survey, loads: string])[] = [
   ],
   [
     'a directory of open() in 0.9.0',
-    { ...crashed, ...noRdb, ...old('', true) },
+    { ...crashed, ...noRdb, ...old('', lastRun('')) },
     'aof aof aof aof aof rdb+',
   ],
 
@@ -160,6 +162,26 @@ for (const [name, survey, expected] of choices) {
   });
 }
 
+test('an embedded database differs from appendonly yes only if it refuses a foreign RDB file', () => {
+  const refused = choices.filter(([, survey]) => {
+    const choice = chooseFile(survey, 'embedded');
+    if (choice.loads !== 'neither') assert.deepEqual(choice, chooseFile(survey, 'yes'));
+    return choice.loads === 'neither';
+  });
+  assert.deepEqual(
+    refused.map(([name]) => name),
+    ['another RDB file after a shutdown', 'another RDB file after a crash'],
+  );
+});
+
+test('the record of an embedded database of 0.9.0 names its RDB file and its synced bytes', () => {
+  const [own, other] = ['9 saved', ''].map((it) => ({ ...crashed, ...old('', lastRun(it)) }));
+  assert.equal(own.record?.embedded?.syncedBytes, 7);
+  const { isOtherUnique, loads } = chooseFile(own, 'embedded');
+  assert.deepEqual([loads, isOtherUnique], ['aof', false]);
+  assert.equal(chooseFile(other, 'embedded').loads, 'neither');
+});
+
 const ours: PeerRecord = {
   isRdbOwn: true,
   isAofOwn: true,
@@ -168,7 +190,7 @@ const ours: PeerRecord = {
   end: 'crash',
 };
 const oldPeers = (own: string) =>
-  readOldRecords({ state: '', own, history: '', isEmbedded: false }, { rdb, manifest }).record
+  readOldRecords({ state: '', own, history: '', lastRun: '' }, { rdb, manifest }).record
     ?.peers;
 const own090 = 'rdb 9 saved 100\naof 7 sum 100 50\nsentinel 3\nreplicas 2\nend crash\ncreated 50\n';
 const nothing = { isEmpty: true, hasPosition: false };
