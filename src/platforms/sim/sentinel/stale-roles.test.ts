@@ -10,7 +10,7 @@ function send(group: Group, { machine }: DataMember, ...words: string[]): void {
 }
 
 /** Returns the former primary and its successor, which has one more key. Both are stopped. */
-function afterFailover(line: string, how: 'SIGTERM' | 'kill', isDemoted: boolean) {
+function afterFailover(line: string, how: 'SIGTERM' | 'kill', isDemoted: boolean, hasTail = false) {
   const group = new Group(1, { shards: [2], failoverTimeoutMs: 20_000, serverLines: () => [line] });
   const [old, next] = group.servers;
   const stop = ({ machine }: DataMember): void => {
@@ -21,7 +21,14 @@ function afterFailover(line: string, how: 'SIGTERM' | 'kill', isDemoted: boolean
   next.args = ['--replicaof', old.machine.address, `${serverPort}`];
   group.settle();
   send(group, old, 'SET', 'before', '1');
+  if (hasTail) {
+    // The replica loses this write together with its process.
+    next.machine.pause();
+    send(group, old, 'SET', 'unreplicated', 'x'.repeat(1000));
+    stop(next);
+  }
   stop(old);
+  if (hasTail) next.boot();
   group.until(() => next.isPrimary && group.isAgreed());
   if (isDemoted) {
     old.boot();
@@ -47,6 +54,7 @@ function keysAfterRestart(group: Group, primary: DataMember, limitMs: number): u
 for (const [line, how, isDemoted] of [
   ['save 3600 1', 'SIGTERM', false],
   ['appendonly yes', 'SIGTERM', false],
+  ['appendonly yes', 'kill', false],
   ['save 3600 1', 'SIGTERM', true],
   ['appendonly yes', 'kill', true],
 ] as const) {
@@ -56,6 +64,11 @@ for (const [line, how, isDemoted] of [
     assert.deepEqual(keysAfterRestart(group, next, 25_000), [3, 3]);
   });
 }
+
+test('a promoted replica keeps its writes although the former primary has one of its own', () => {
+  const { group, next } = afterFailover('appendonly yes', 'kill', false, true);
+  assert.deepEqual(keysAfterRestart(group, next, 25_000), [3, 3]);
+});
 
 test('a restore on the former primary is not undone', () => {
   const { group, old } = afterFailover('save 3600 1', 'SIGTERM', false);

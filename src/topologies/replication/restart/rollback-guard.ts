@@ -3,8 +3,10 @@
  * reports its verdict. The guard outlives the link, because a failover changes the primary but not
  * the deployment.
  */
+import { noId } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
 import { type Lineage, lineageOf, type PrimaryReport } from '../lineage.ts';
+import { parseDataPosition } from '../position/data-position.ts';
 import { countSentinels, hasSentinelQuorum } from '../replica/sentinel-quorum.ts';
 import {
   failoverWindowSeconds,
@@ -156,7 +158,7 @@ export class RollbackGuard {
     return {
       policy: config.enumeration('replica-on-rollback'),
       primary,
-      data: this.#data,
+      data: { ...this.#data, ...(this.#claim === 'unplaced' && this.#loaded) },
       claim: this.#claim,
       failover: this.#failover,
       isSemiSync: (this.confirmsWrites || isConfigured) && !replication.withholdsAcks,
@@ -177,6 +179,14 @@ export class RollbackGuard {
       lastWrite: history.lastWrite,
       isEmpty,
     };
+  }
+
+  /** Where the AOF's annotations place the data. That is too vague for a partial resync. */
+  get #loaded(): Pick<ReplicaData, 'lastWrite' | 'lineage'> | undefined {
+    const position = parseDataPosition(this.#server.loading.position);
+    if (position === undefined) return undefined;
+    const { id, lastWrite, offset } = position;
+    return { lastWrite, lineage: { id, offset, secondId: noId, secondOffset: -1 } };
   }
 
   get #failover(): RollbackCase['failover'] {

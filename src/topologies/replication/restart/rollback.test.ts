@@ -50,6 +50,10 @@ const redis = { uptime_in_seconds: 1, aof_enabled: 0, rdb_last_load_keys_loaded:
 const semiSync = { isSemiSync: true };
 const inexact = { ...semiSync, data: { ...data, lastWrite: { offset: 500, isExact: false } } };
 const crashed = { claim: 'unplaced', policy: 'refuse' } as const;
+const promoted = {
+  ...crashed,
+  data: { ...data, lineage: { ...data.lineage, id: successor }, ancestors: [[ours, 400]] },
+} as const;
 const found = { ...semiSync, earlier: { seconds: 70, awaitsFailover: false } };
 const justRefused = { ...semiSync, earlier: { seconds: 1, awaitsFailover: false } };
 const justAsked = { earlier: { seconds: 1, awaitsFailover: true } };
@@ -73,7 +77,9 @@ const cases: readonly (readonly [string, Fields, Partial<RollbackCase>, string])
   ['meets a leftover file', empty, { claim: 'leftover' }, 'rollback follow'],
   ['is empty and meets a crashed primary', empty, crashed, 'rollback failover'],
   ['has written and meets a crashed primary', written, crashed, 'none follow'],
-  ['has a file and meets a crashed primary', from(ours, 499), crashed, 'none follow'],
+  ['has a prefix and meets a crashed primary', from(ours, 499), crashed, 'rollback failover'],
+  ['has succeeded a crashed primary', from(successor, 450), crashed, 'none follow'],
+  ['wrote on after a crashed successor took over', from(ours, 499), promoted, 'rollback failover'],
   ['was chosen by an operator', empty, { claim: 'none', policy: 'refuse' }, 'none follow'],
   ['has saved and restarted again', from(successor, 450), found, 'rollback refused'],
   ['has saved a restore and restarted', from(successor, 450), justRefused, 'rollback refused'],

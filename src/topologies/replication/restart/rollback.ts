@@ -3,8 +3,9 @@
  * *rolled back* if it is known to have lost writes that the replica has. The rule is a pure
  * function of a `RollbackCase`; `test/model/rollback.pml` is its model.
  *
- * (1) A primary is rolled back only if it loaded nothing, or a strict prefix of the replica's
- *     history. Writes count, not offsets, which PINGs and Pub/Sub messages also advance.
+ * (1) A primary is rolled back only if it loaded nothing, a strict prefix of the replica's history,
+ *     or a stream that a promotion had ended before the replica restarted. Writes count, not
+ *     offsets, which PINGs and Pub/Sub messages also advance.
  * (2) A replica displaces a rolled-back primary only if nobody has replaced the primary's files,
  *     and only before clients have come to rely on the primary's new writes.
  * (3) A replica waits for an operator only if it is configured to, or if a rolled-back primary
@@ -42,7 +43,7 @@ export interface RollbackCase {
    * Why the data is that of the primary's deployment. `live`: this process has replicated it.
    * `persisted`: it was loaded from files that the server keeps current. `leftover`: it was loaded
    * by a server without persistence, so it may be of any age. `unplaced`: it was loaded from an AOF
-   * without a resume point, as after a primary's crash, so its offsets cannot be compared. `none`:
+   * without a resume point, as after a primary's crash, so it cannot continue its stream. `none`:
    * an operator has chosen the primary, or the data has no replication history.
    */
   readonly claim: 'live' | 'persisted' | 'leftover' | 'unplaced' | 'none';
@@ -88,11 +89,10 @@ export function shortfallOf(data: ReplicaData, theirs: Lineage): 'older' | 'unre
   return data.isEmpty && !isRelated ? undefined : 'unrelated';
 }
 
-/** Without offsets, data is known to be better only than that of a primary that is still empty. */
+/** A former primary usually returns with writes that a failover has given up, so it needs proof. */
 function hasClaim(facts: RollbackCase): boolean {
-  const { claim, primary } = facts;
-  if (claim !== 'unplaced') return claim !== 'none';
-  return primary.startup?.source === 'none' && isRolledBack(facts) && mayDisplace(facts);
+  if (facts.claim !== 'unplaced') return facts.claim !== 'none';
+  return isRolledBack(facts) && mayDisplace(facts);
 }
 
 function hasRestarted({ data, policy, primary }: RollbackCase): boolean {
@@ -107,7 +107,8 @@ function hasRestarted({ data, policy, primary }: RollbackCase): boolean {
 }
 
 /** See (1). */
-function isRolledBack({ data, isSemiSync, linkDownSeconds, primary }: RollbackCase): boolean {
+function isRolledBack(facts: RollbackCase): boolean {
+  const { claim, data, isSemiSync, linkDownSeconds, primary } = facts;
   const { lineage, startup } = primary;
   if (startup === undefined) return false;
   const ours = wholeLineage(data);
@@ -121,8 +122,11 @@ function isRolledBack({ data, isSemiSync, linkDownSeconds, primary }: RollbackCa
     return (startup.source === 'own' || isSemiSync) && wasJustLinked && hasWriteAfter(0);
   }
   const end = endOf(ours, position.id);
-  const isPrefix = end !== undefined && position.lastWrite.offset <= end;
-  return isPrefix && hasWriteAfter(Math.min(position.offset, end));
+  if (end === undefined) return false;
+  // A replica that has restarted may name a primary that a failover has replaced since.
+  const isReplaced = claim !== 'live' && position.id !== ours.id;
+  const isBehind = position.lastWrite.offset <= end || isReplaced;
+  return isBehind && hasWriteAfter(Math.min(position.offset, end));
 }
 
 /** See (2). */
