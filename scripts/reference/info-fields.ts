@@ -234,6 +234,10 @@ const replication: Field[] = [
     'What a primary loaded at start-up: nothing (`none`), files that it had written itself (`own`), or files from elsewhere, such as a restored snapshot (`other`)',
   ],
   [
+    'startup_data_copy',
+    "`no`, unless a primary's own files were copied without their times, so that they may be a restore. Then it is `complete` if a shutdown had left all writes in them, and otherwise `partial`",
+  ],
+  [
     'startup_data_position',
     'The replication ID and offset of the data that a primary loaded at start-up, and the offset of the last write in that data, as far as they are known',
   ],
@@ -313,6 +317,7 @@ export const textFields: readonly string[] = [
   'former_replids',
   'master_rollback',
   'startup_data_source',
+  'startup_data_copy',
   'startup_data_position',
   'startup_data_changed',
   'startup_data_empty',

@@ -87,6 +87,8 @@ export interface RoleGuard {
   readonly writeRefusal: string | undefined;
   /** The error for commands that are not allowed on stale data. */
   readonly readRefusal: string | undefined;
+  /** The names of further commands that `readRefusal` does not concern. */
+  readonly exempt?: ReadonlySet<string>;
   /** The primary's host and port, for clients that accept redirects. */
   readonly primary?: string | undefined;
 }

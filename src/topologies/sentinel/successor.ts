@@ -20,7 +20,7 @@ export function hasStaleRole(state: State, primary: Primary): boolean {
   if (named === undefined || isDisconnected(primary)) return false;
   const { isRepointed, linkDownMs, offset = 0, rollback } = readInfo(primary.info ?? '');
   if (isRepointed || linkDownMs >= 0 || primary.priority === 0) return false;
-  if (rollback === 'failover') return true;
+  if (rollback !== undefined) return true;
   const isRing = named.role === 'slave' && named.infoMs >= primary.roleSinceMs;
   // After a crash, an AOF has all writes of a primary but no offset.
   const isBest = offset <= 1 || [...primary.replicas.values()].every((it) => it.offset <= offset);

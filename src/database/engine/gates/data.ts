@@ -71,6 +71,7 @@ export const roleGate: Gate = {
 export const staleGate: Gate = {
   concerns: (command) => (command.flags & stale) === 0 || isExec(command),
   stop(engine, session, command) {
+    if (engine.role?.exempt?.has(command.name) === true) return undefined;
     return lacksFlag(session, command, stale) ? engine.role?.readRefusal : undefined;
   },
 };

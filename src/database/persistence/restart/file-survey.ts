@@ -12,7 +12,7 @@ import {
   manifestName,
   parseManifest,
 } from '../aof/manifest.ts';
-import { changeOf, type FoundAof, type FoundRdb, type Survey } from './file-choice.ts';
+import { type Change, changeOf, type FoundAof, type FoundRdb, type Survey } from './file-choice.ts';
 import { readOldRecords } from './old-records.ts';
 import {
   checksumOf,
@@ -74,18 +74,22 @@ function applied(
   const isUndone =
     changeOf(rdb, written.rdb) === 'replaced' && changeOf(rdb, before?.rdb) !== 'replaced';
   const record = before && isUndone ? { ...written, ...before, rdb: before.rdb } : written;
-  const [rdbChange, aofChange] = [changeOf(rdb, record.rdb), changeOf(manifest, record.manifest)];
+  // A new time is no statement of the operator if the record has one too.
+  const isCopy = (change: Change): boolean => !hasTimes && change === 'touched';
+  const isRdbCopy = isCopy(changeOf(rdb, record.rdb));
+  const isAofCopy = isCopy(changeOf(manifest, record.manifest));
+  const rdbChange = isRdbCopy ? 'none' : changeOf(rdb, record.rdb);
+  const aofChange = isAofCopy ? 'none' : changeOf(manifest, record.manifest);
   return {
     ...record,
     before: undefined,
-    // New times do not choose between the files if all of them have one.
-    ...(!hasTimes && rdbChange === 'touched' && { rdb: stampOf(rdb) }),
-    ...(!hasTimes && aofChange === 'touched' && { manifest }),
-    // For the replicas, they mean the same as a `touch` of each file.
+    ...(isRdbCopy && { rdb: stampOf(rdb) }),
+    ...(isAofCopy && { manifest }),
     peers: peers && {
       ...peers,
       isRdbOwn: peers.isRdbOwn && rdbChange === 'none',
       isAofOwn: peers.isAofOwn && aofChange === 'none' && !isAofEdited,
+      ...((isRdbCopy || isAofCopy) && { isCopied: true }),
     },
   };
 }

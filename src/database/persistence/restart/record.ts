@@ -67,6 +67,8 @@ export interface PeerRecord {
   /** False while a file counts as restored, which lasts until the server is in sync again. */
   readonly isRdbOwn: boolean;
   readonly isAofOwn: boolean;
+  /** True from a copy without times, which could hide a `touch`, until the next sync. */
+  readonly isCopied?: boolean | undefined;
   /** How many Sentinels monitor the server. After a restart, they may take a while to connect. */
   readonly sentinels: number;
   /** How many replicas the server had when it was last in sync with another. */

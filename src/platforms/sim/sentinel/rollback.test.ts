@@ -391,6 +391,10 @@ for (const hasAof of [false, true]) {
       const group = groupOf(9, 'older', `appendonly ${hasAof ? 'yes' : 'no'}`);
       const old = group.primary;
       group.advance(2000);
+      // Without this first step of the manual, the copy could as well be a move.
+      for (const it of how.startsWith('cp -r') ? group.servers.slice(1) : []) {
+        send(group, it, 'CONFIG', 'SET', 'replica-priority', '0');
+      }
       const restore = backUp(old, ...(hasAof ? aofNames : []));
       send(group, old, 'SET', 'last', '1');
       send(group, old, 'SAVE');
@@ -403,6 +407,33 @@ for (const hasAof of [false, true]) {
       assert.deepEqual(keysOf(group), [keys, keys, keys]);
     });
   }
+}
+
+for (const choice of ['touch', 'promotion']) {
+  test(`after a crash and cp -r, no data is served until a ${choice} has chosen it`, () => {
+    const group = groupOf(9, 'older');
+    const [old, next] = group.servers;
+    const refusal = () => old.server?.engine.role?.readRefusal;
+    group.advance(2000);
+    old.machine.stop();
+    touch(old, dumpPath(old), recordPath(old));
+    old.boot();
+    group.advance(2000);
+    // A supervisor's restart must not decide.
+    restart(group, old);
+    group.advance(65_000);
+    send(group, old, 'SET', 'refused', '1');
+    assert.match(refusal() ?? '', /^MASTERDOWN .* REPLICAOF NO ONE .* touch/);
+    assert.deepEqual(keysOf(group), [1, 2, 2]);
+    if (choice === 'touch') {
+      old.machine.stop();
+      touch(old, dumpPath(old));
+      old.boot();
+    } else send(group, next, 'REPLICAOF', 'NO', 'ONE');
+    group.advance(25_000);
+    assert.equal(refusal(), undefined);
+    assert.deepEqual(keysOf(group), choice === 'touch' ? [1, 1, 1] : [2, 2, 2]);
+  });
 }
 
 test('an AOF that is cut after a shutdown is a restore, even without touch', () => {

@@ -70,6 +70,14 @@ test('a promoted replica keeps its writes although the former primary has one of
   assert.deepEqual(keysAfterRestart(group, next, 25_000), [3, 3]);
 });
 
+test('cp -r of the former primary changes nothing', () => {
+  const { group, next, old } = afterFailover('save 3600 1', 'SIGTERM', false);
+  for (const path of ['/dump.rdb', '/.dump.rdb.state']) {
+    old.machine.disk.setModified(path, group.world.wallMs);
+  }
+  assert.deepEqual(keysAfterRestart(group, next, 25_000), [3, 3]);
+});
+
 test('a restore on the former primary is not undone', () => {
   const { group, old } = afterFailover('save 3600 1', 'SIGTERM', false);
   old.machine.disk.setModified('/dump.rdb', group.world.wallMs);

@@ -11,6 +11,7 @@ import type { Command } from '../../../database/engine/command.ts';
 import type { ReplicationHost } from '../host.ts';
 import { EarlyWrites } from '../lost-writes/early-writes.ts';
 import type { StartupReport } from './startup-report.ts';
+import { hasEveryWrite } from './verdict.ts';
 
 const holdMs = 3000;
 /** Every replica knows these commands, and their effect does not depend on the time. */
@@ -41,8 +42,8 @@ export class FirstWrites {
       return;
     if (replication.history.backlog === undefined) this.early.begin();
     this.#hasOwnFile = source === 'own';
-    const isLogged = lastEnd === 'unsaved' && !replication.savedPosition.hasLoadedRdb;
-    if (source === 'other' || (source === 'own' && (lastEnd === 'saved' || isLogged))) return;
+    const isComplete = hasEveryWrite(files, replication.savedPosition.hasLoadedRdb);
+    if (source === 'other' || (source === 'own' && isComplete)) return;
     this.recordDeletions();
     if (sentinels === 0) return;
     this.#awaitedReplicas = Math.max(1, replicas);

@@ -161,12 +161,13 @@ export class RollbackGuard {
       data: { ...this.#data, ...(this.#claim === 'unplaced' && this.#loaded) },
       claim: this.#claim,
       failover: this.#failover,
+      isBarred: this.#isBarred,
       isSemiSync: (this.confirmsWrites || isConfigured) && !replication.withholdsAcks,
       linkDownSeconds: this.#secondsSince(this.#linkedUs),
       askedSeconds: this.#secondsSince(this.#askedUs),
       earlier:
         last?.finding === 'rollback'
-          ? { seconds: this.#secondsSince(last.sinceUs), awaitsFailover: this.state === 'failover' }
+          ? { seconds: this.#secondsSince(last.sinceUs), awaitsFailover: this.state === 'failover', isRefused: last.response === 'refused' }
           : undefined,
     };
   }

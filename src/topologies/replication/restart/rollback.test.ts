@@ -45,6 +45,9 @@ const from = (id: string, offset: number): Fields => ({
   former_replids: `${ours}:${id === ours ? offset : 400}`,
 });
 const restored = { ...from(ours, 400), startup_data_source: 'other' };
+const copied = { ...restored, startup_data_copy: 'partial' };
+const copiedWhole = { ...restored, startup_data_copy: 'complete' };
+const waiting = { earlier: { seconds: 70, awaitsFailover: false, isRefused: true } };
 const written = { ...empty, startup_data_changed: 'yes' };
 const redis = { uptime_in_seconds: 1, aof_enabled: 0, rdb_last_load_keys_loaded: 0 };
 const semiSync = { isSemiSync: true };
@@ -71,6 +74,13 @@ const cases: readonly (readonly [string, Fields, Partial<RollbackCase>, string])
   ['saved at an unknown time', unplaced, { linkDownSeconds: 100 }, 'doubt follow'],
   ['was restored', restored, {}, 'rollback follow'],
   ['was restored without confirmed writes', restored, semiSync, 'rollback refused'],
+  ['was copied after a crash', copied, {}, 'rollback refused'],
+  ['was copied a while ago', { ...copied, ...old }, waiting, 'rollback refused'],
+  ['was copied with every write', { ...copied, ...from(ours, 500) }, {}, 'none follow'],
+  ['was copied where no failover can follow', copied, { failover: 'impossible' }, 'rollback follow'],
+  ['was copied while the replica is barred', copied, { isBarred: true }, 'rollback follow'],
+  ['was copied after an earlier shutdown', copiedWhole, {}, 'rollback follow'],
+  ['was copied and meets its successor', copiedWhole, { claim: 'persisted' }, 'rollback refused'],
   ['has just taken a write', written, {}, 'rollback failover'],
   ['has served for a while', { ...written, startup_data_seconds: 10 }, {}, 'rollback follow'],
   ['wrote before the replica started', written, { claim: 'persisted' }, 'rollback follow'],

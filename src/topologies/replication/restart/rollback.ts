@@ -8,8 +8,8 @@
  *     offsets, which PINGs and Pub/Sub messages also advance.
  * (2) A replica displaces a rolled-back primary only if nobody has replaced the primary's files,
  *     and only before clients have come to rely on the primary's new writes.
- * (3) A replica waits for an operator only if it is configured to, or if a rolled-back primary
- *     lacks semi-synchronous writes.
+ * (3) A replica waits for an operator only if it is configured to, if a rolled-back primary lacks
+ *     semi-synchronous writes, or if that primary's files can have been moved as well as restored.
  * (4) In every other case the replica syncs, as in Redis.
  */
 import { endOf, type Lineage, type PrimaryReport, sharedOffset } from '../lineage.ts';
@@ -49,13 +49,15 @@ export interface RollbackCase {
   readonly claim: 'live' | 'persisted' | 'leftover' | 'unplaced' | 'none';
   /** `expected`: the Sentinels have no quorum now, or only other replicas can be promoted. */
   readonly failover: 'possible' | 'expected' | 'impossible';
+  /** True if the operator has barred this replica from promotion, as for a restore. */
+  readonly isBarred?: boolean;
   readonly isSemiSync: boolean;
   /** The time since the link to this primary was last up. Infinite if it never was. */
   readonly linkDownSeconds: number;
   /** The time since the replica last asked for a failover that was possible. */
   readonly askedSeconds: number;
   /** Set if an earlier handshake found a rollback, and the replica has not synced since. */
-  readonly earlier: { readonly seconds: number; readonly awaitsFailover: boolean } | undefined;
+  readonly earlier: { readonly seconds: number; readonly awaitsFailover: boolean; readonly isRefused?: boolean } | undefined;
 }
 
 export interface Verdict {
@@ -65,6 +67,17 @@ export interface Verdict {
 }
 
 export function judgeRestart(facts: RollbackCase): Verdict {
+  const { claim, earlier, isBarred, policy, primary } = facts;
+  const { startup } = primary;
+  // If a complete copy lacks writes that this primary has sent, it is an older one.
+  const isRestore = isBarred === true || (startup?.copy === 'complete' && claim === 'live');
+  if (startup?.copy === undefined || isRestore || policy === 'follow') return judge(facts);
+  const { finding, response } = judge({ ...facts, primary: { ...primary, startup: { ...startup, source: 'own' } } });
+  const waits = response === 'failover' || (finding === 'rollback' && earlier?.isRefused === true);
+  return { finding, response: waits ? 'refused' : response };
+}
+
+function judge(facts: RollbackCase): Verdict {
   const { data, earlier, isSemiSync, policy, primary } = facts;
   // The file that FLUSHALL saves may have an offset from before that command.
   const areBothEmpty = data.isEmpty && primary.startup?.isEmpty === true;

@@ -10,6 +10,8 @@
  * (3) While a replica keeps its data, no semi-synchronous write is confirmed, because promoting
  *     that replica would lose the write. A replica that returns after the failover window stops
  *     nothing.
+ * (4) If its files were copied without their times, the primary cannot know whether they are a
+ *     restore. While a replica keeps other data, it serves none, and names the operator's choices.
  */
 
 import type { RoleGuard } from '../../../database/engine/engine.ts';
@@ -35,6 +37,16 @@ const retentionUs = 120 * secondUs;
 /** The most that the ledger examines. */
 const retainedBytesMax = 64 * 1024 * 1024;
 const replicasMax = 128;
+const undecided =
+  'The data files were copied without their times, and a replica has later writes. To keep ' +
+  'those, run REPLICAOF NO ONE or CLUSTER FAILOVER FORCE on that replica. To restore the files, ' +
+  'stop this server, run touch -c appendonlydir/* dump.rdb, and start it.';
+const undecidedGuard: RoleGuard = {
+  readRefusal: `MASTERDOWN ${undecided}`,
+  writeRefusal: `MASTERDOWN ${undecided}`,
+  // The replica repeats its report in each handshake.
+  exempt: new Set(['ping', 'psync']),
+};
 
 export class StartupData {
   /** True if a failover has made this server a replica. */
@@ -149,6 +161,7 @@ export class StartupData {
 
   /** Refuses writes from a request for a failover until the demotion is overdue; see (2). */
   get guard(): RoleGuard | undefined {
+    if (this.#isUndecided) return undecidedGuard;
     const isCluster = this.#server.cluster !== undefined;
     if (!this.#wasAskedWithin(isCluster ? 0 : demotionUs)) return undefined;
     // After these errors, client libraries look for the new primary.
@@ -193,6 +206,11 @@ export class StartupData {
     );
   }
 
+  /** See (4). */
+  get #isUndecided(): boolean {
+    return this.#loaded.copy !== undefined && this.isDisputed && !this.#replication.isReplica;
+  }
+
   /** The offset from which the backlog must be kept; see (1). */
   get retainedFrom(): number {
     const reportedUs = this.#reportedUs;
@@ -224,6 +242,7 @@ export class StartupData {
         'Primary rolled back: a replica has writes that this server lacks since its restart. ' +
           'The replica keeps its data; see its log.',
       );
+      if (this.#loaded.copy !== undefined) this.#server.log.write('warning', undecided);
     }
     this.#reportedUs = this.#nowUs;
     this.#wasReportedEarly ||= this.seconds < failoverWindowSeconds;
@@ -243,7 +262,7 @@ export class StartupData {
     replication.firstWrites.recordDeletions();
     replication.replicas.noneSinceMs = this.#server.engine.keyspace.nowMs;
     replication.updateGuard();
-    if (this.awaitsFailover) replication.firstWrites.release();
+    if (this.awaitsFailover || this.#isUndecided) replication.firstWrites.release();
   }
 
   get #nowUs(): number {

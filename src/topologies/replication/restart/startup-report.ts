@@ -10,12 +10,14 @@ import {
   formatDataPosition,
   parseDataPosition,
 } from '../position/data-position.ts';
+import type { SourceVerdict } from './verdict.ts';
 
 export interface StartupReport {
   /** The time since the data was loaded. */
   readonly seconds: number;
   /** `own`: files that the server wrote itself. `other`: files that it cannot tell are its own. */
   readonly source: 'none' | 'own' | 'other';
+  readonly copy?: SourceVerdict['copy'];
   readonly position: DataPosition | undefined;
   /** True if the primary is known to have loaded no keys and no functions. */
   readonly isEmpty?: boolean;
@@ -29,10 +31,11 @@ const inferredSecondsMax = 60;
 /** `report` is undefined if the primary has synced with another one since its start. */
 export function startupInfo(report: StartupReport | undefined): InfoField[] {
   if (report === undefined) return [['startup_data_seconds', -1]];
-  const { hasNewWrites, isEmpty, position, seconds, source } = report;
+  const { copy, hasNewWrites, isEmpty, position, seconds, source } = report;
   return [
     ['startup_data_seconds', seconds],
-    ['startup_data_source', source],
+    ['startup_data_source', copy === undefined ? source : 'other'],
+    ['startup_data_copy', copy ?? 'no'],
     ['startup_data_position', position === undefined ? '' : formatDataPosition(position)],
     ['startup_data_empty', isEmpty === true ? 'yes' : 'no'],
     ['startup_data_changed', hasNewWrites ? 'yes' : 'no'],
@@ -53,7 +56,8 @@ export function startupOf(
     const position = parseDataPosition(fields.get('startup_data_position') ?? '');
     const hasNewWrites = fields.get('startup_data_changed') !== 'no';
     const isEmpty = fields.get('startup_data_empty') === 'yes';
-    return { hasNewWrites, isEmpty, position, seconds, source };
+    const copy = (['complete', 'partial'] as const).find((it) => it === fields.get('startup_data_copy'));
+    return { copy, hasNewWrites, isEmpty, position, seconds, source };
   }
   const { ancestors = [], secondId, secondOffset } = lineage;
   if (secondId !== noId) {

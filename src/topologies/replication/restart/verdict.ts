@@ -39,6 +39,8 @@ export interface SourceVerdict {
   readonly source: 'none' | 'own' | 'other';
   /** Why the data counts as restored. Without this, `other` means that its age is unknown. */
   readonly because?: string;
+  /** Set for own files that were copied without their times. `complete` ones have every write. */
+  readonly copy?: 'complete' | 'partial' | undefined;
 }
 
 const noRecord: PeerRecord = {
@@ -76,12 +78,20 @@ export function judgeFiles({ manifest, rdb, record }: Omit<Survey, 'aof'>): File
 export function judgeSource(files: FilesVerdict, load: LoadFacts): SourceVerdict {
   const { aof, rdb } = files;
   const source = sourceOf(files, load);
+  if (source === 'own' && files.inherited.isCopied) {
+    return { source, copy: hasEveryWrite(files, load.hasLoadedRdb) ? 'complete' : 'partial' };
+  }
   if (source !== 'other') return { source };
   if (rdb.is === 'none' && aof.is === 'none' && load.hasRestoreFrom) {
     return { source, because: 'restore-from has taken them from a backup' };
   }
   const origin = load.hasLoadedRdb || aof.is === 'none' ? rdb : aof;
   return origin.is === 'restored' ? { source, because: origin.because } : { source };
+}
+
+/** Returns true if a shutdown has left all writes of the last run in the loaded file. */
+export function hasEveryWrite({ lastEnd }: FilesVerdict, hasLoadedRdb: boolean): boolean {
+  return lastEnd === 'saved' || (lastEnd === 'unsaved' && !hasLoadedRdb);
 }
 
 function sourceOf({ aof, rdb }: FilesVerdict, load: LoadFacts): SourceVerdict['source'] {
