@@ -28,7 +28,7 @@ dpkg -i "$previous"
 start
 old=$(build)
 starling-cli -e SET before 1
-starling-cli -e CONFIG SET appendonly yes
+starling-cli -e CONFIG SET appendonly yes maxclients 1000
 starling-cli -e CONFIG REWRITE
 cp /etc/starling/server.conf /run
 

@@ -20,6 +20,7 @@ export async function ownUnit(guest: Guest): Promise<void> {
     configure ${directives} 'backup-to /mnt/backups'
     echo 'sentinel monitor mymaster 127.0.0.1 6379 2' >>/etc/starling/sentinel.conf
     systemctl start starling@server starling@sentinel
+    expect 1 field 6379 aof_enabled
     ${fill}
     await '*backup_safe_time:[1-9]*' cli 6379 INFO everything
     expect '*Read-only*' nsenter -m -t "$(field 6379 process_id)" touch /var/lib/forbidden`);
