@@ -1,7 +1,9 @@
 /**
  * Compares Starling's CPU time per operation with that of Redis and Valkey.
  *
- *   node bench/cpu.ts traffic|aof|cold|vectors|commands [--rows TEXT] [--peer WORDS]
+ *   node bench/cpu.ts traffic|aof|aof-cost|cold|vectors|commands [--rows TEXT] [--peer WORDS]
+ *
+ * `aof-cost` compares Starling's default, the AOF, with Starling under `appendonly no`.
  *
  * `--rows` selects the rows whose names contain the text; for vectors, the kind of data. `--peer`
  * names a program to compare with instead, such as `node
@@ -21,7 +23,7 @@ import {
   stopAll,
 } from './harness/cpu-time.ts';
 import { type Peers, usualPeers } from './harness/peers.ts';
-import { exitOnSignals, moveToClientCore, type Server } from './harness/server.ts';
+import { exitOnSignals, moveToClientCore, type Server, starlingProgram } from './harness/server.ts';
 import { measureVectors, vectorKinds } from './harness/vectors.ts';
 
 const { positionals, values: options } = parseArgs({
@@ -32,19 +34,24 @@ const peers: Peers = options.peer ? new Map([['Peer', options.peer.split(' ')]])
 const isWanted = (name: string): boolean => name.toLowerCase().includes(options.rows.toLowerCase());
 
 /** Rows share servers if possible, so that V8 does not optimize for a single workload. */
-async function warm(rows: readonly CpuRow[]): Promise<void> {
+async function warm(rows: readonly CpuRow[], others = peers): Promise<void> {
   let shared: Server[] | undefined;
   for (const row of rows.filter(({ name }) => isWanted(name))) {
-    const servers = (row.server === undefined && shared) || (await startAll(peers, row));
+    const servers = (row.server === undefined && shared) || (await startAll(others, row));
     if (row.server === undefined) shared = servers;
     for (const { port } of servers) {
       const connection = await Connection.open(port);
       await connection.run(['FLUSHALL', 'SYNC']);
       connection.close();
     }
-    report(cpuMeasurement(row.name, await measureWarm(row, servers), peers));
+    report(cpuMeasurement(row.name, await measureWarm(row, servers), others));
     if (servers !== shared) await stopAll(servers);
   }
+}
+
+function aofCost(): Promise<void> {
+  const rows = aofRows.map((row) => ({ ...row, server: {}, ownArgs: row.server?.args ?? [] }));
+  return warm(rows, new Map([['`appendonly no`', starlingProgram]]));
 }
 
 async function cold(): Promise<void> {
@@ -63,6 +70,7 @@ async function vectors(): Promise<void> {
 const groups = new Map([
   ['traffic', () => warm(trafficRows)],
   ['aof', () => warm(aofRows)],
+  ['aof-cost', aofCost],
   ['cold', cold],
   ['vectors', vectors],
   ['commands', () => warm(commandRows)],

@@ -126,7 +126,7 @@ async function largeValue(hosts: Hosts): Promise<string> {
 async function slotMigration(hosts: Hosts, program?: string[]): Promise<string> {
   const nodes = hosts.all
     .slice(0, 2)
-    .map((host) => startServer(host, ['--cluster-enabled', 'yes'], program));
+    .map((host) => startServer(host, ['--cluster-enabled', 'yes', '--appendonly', 'no'], program));
   const [source, target] = nodes;
   const says = async (node: Daemon, text: string, ...request: string[]): Promise<boolean> =>
     String(await ask(node, ...request)).includes(text);
