@@ -325,6 +325,11 @@ export class Comparison {
     for (const sinceMs = deployment.site.nowMs; ;) {
       const replica = yield* settle(deployment);
       if (replica?.upstream === undefined) return;
+      if (/complete|partial/.test(`${replica.upstream.info.get('startup_data_copy')}`)) {
+        yield* this.#operators[1].chooseAfterCopy(replica.upstream);
+        yield* deployment.retry(sinceMs, `${replica.name} still waits after the choice`);
+        continue;
+      }
       const [kept, offered] = [
         yield* deployment.dataOf(replica),
         yield* deployment.dataOf(replica.upstream),

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Answer } from '../../../src/platforms/sim/answer.ts';
 import { password, primaryName } from '../../../src/platforms/sim/operations/configuration.ts';
 import { Deployment, type Instance } from '../../../src/platforms/sim/operations/deployment.ts';
+import { repoint } from '../../../src/platforms/sim/operations/failover.ts';
 import { Operator } from '../../../src/platforms/sim/operations/operator.ts';
 import type { Settings } from '../../../src/platforms/sim/operations/sequence.ts';
 import type { Command, Task } from '../../../src/platforms/sim/operations/site.ts';
@@ -24,6 +25,10 @@ import type { Step } from './variations.ts';
 
 /** Long enough for a replica to try to reconnect. */
 const dnsFaultMs = 2500;
+/** Long enough for each Sentinel to read a replica's INFO. */
+const sentinelPollMs = 11_000;
+/** Long enough for a primary to notice that a replica has begun or ceased to dispute its data. */
+const disputeMs = 4500;
 
 export class HostOperator extends Operator {
   /** The servers whose last run ended with SHUTDOWN NOSAVE. */
@@ -77,6 +82,24 @@ export class HostOperator extends Operator {
       default:
         return yield* super.perform(step);
     }
+  }
+
+  /** Follows the manual when a primary cannot tell whether `cp -r` has moved or restored it. */
+  *chooseAfterCopy(primary: Instance): Task {
+    const { deployment } = this;
+    const { layout, isSemiSync } = deployment.settings;
+    yield* deployment.sleep(layout === 'sentinel' ? sentinelPollMs : disputeMs);
+    yield* deployment.survey();
+    const offsetOf = ({ info }: Instance): number => Number(info.get('slave_repl_offset'));
+    const replicas = deployment.running
+      .filter(({ info }) => info.get('master_rollback') === 'refused')
+      .sort((a, b) => offsetOf(b) - offsetOf(a));
+    const isRestore = primary.files === 'restored' || (isSemiSync && !deployment.isManaged);
+    const promotion: Command =
+      layout === 'cluster' ? ['CLUSTER', 'FAILOVER', 'FORCE'] : ['REPLICAOF', 'NO', 'ONE'];
+    if (isRestore) for (const replica of replicas) yield* repoint(deployment, replica, primary);
+    else if (replicas.length > 0) yield* deployment.order(replicas[0], ...promotion);
+    yield* deployment.sleep(disputeMs);
   }
 
   *#stopWithoutSaving(server: Instance): Task {

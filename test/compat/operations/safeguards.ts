@@ -12,7 +12,7 @@ import { type Traffic, trafficPrefix } from './traffic.ts';
 import type { Step } from './variations.ts';
 
 /** After any other step between a crash and the restart, a failover is not certain. */
-const harmless: readonly Step['is'][] = ['touch', 'move', 'save', 'rewrite', 'idle', 'copy-back'];
+const harmless: readonly Step['is'][] = ['touch', 'move', 'save', 'rewrite', 'idle', 'copy-back', 'relocate'];
 
 export class Safeguards {
   readonly #operator: HostOperator;
@@ -40,9 +40,6 @@ export class Safeguards {
         sentinels.every(({ isUp }) => isUp) &&
         running.some(isLinked);
       if (canFailOver) this.#crash = { server: primary, data: yield* deployment.dataOf(primary) };
-    } else if (step.is === 'relocate') {
-      // The replicas take files with new times for a restore.
-      if (step.tool === 'cp-r') this.#crash = undefined;
     } else if (!harmless.includes(step.is) && (step.is !== 'start' || step.rank !== 0)) {
       this.#crash = undefined;
     }
