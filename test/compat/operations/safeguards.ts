@@ -12,7 +12,15 @@ import { type Traffic, trafficPrefix } from './traffic.ts';
 import type { Step } from './variations.ts';
 
 /** After any other step between a crash and the restart, a failover is not certain. */
-const harmless: readonly Step['is'][] = ['touch', 'move', 'save', 'rewrite', 'idle', 'copy-back', 'relocate'];
+const harmless: readonly Step['is'][] = [
+  'touch',
+  'move',
+  'save',
+  'rewrite',
+  'idle',
+  'copy-back',
+  'relocate',
+];
 
 export class Safeguards {
   readonly #operator: HostOperator;

@@ -21,7 +21,8 @@ const namesIn = (directory: string): string[] =>
   fs.readdirSync(directory, { recursive: true, encoding: 'utf8' });
 
 const syncedBytesIn = (directory: string): number =>
-  parseRecord(fs.readFileSync(join(directory, '.dump.rdb.state'), 'latin1'))?.embedded?.syncedBytes ?? 0;
+  parseRecord(fs.readFileSync(join(directory, '.dump.rdb.state'), 'latin1'))?.embedded
+    ?.syncedBytes ?? 0;
 
 test('short runs continue one change log, which has all their writes', async (t) => {
   const [directory, backupTo] = [scratchDirectory(t), scratchDirectory(t)];
@@ -339,7 +340,8 @@ test('a full disk is an error event, and a reply waits for it', onUnix, async (t
     const db = await open(directory, { keepsProcess: true });
     await db.call('SET', 'a', 1);
     process.on('SIGXFSZ', () => {});
-    const limit = (bytes) => execFileSync('prlimit', ['--pid=' + process.pid, '--fsize=' + bytes + ':']);
+    const limit = (bytes) =>
+      execFileSync('prlimit', ['--pid=' + process.pid, '--fsize=' + bytes + ':']);
     const push = async (bytes) => {
       const failed = once(db, 'error');
       limit(bytes);

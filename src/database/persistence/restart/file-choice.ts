@@ -71,8 +71,7 @@ const lacksAof = ({ aof, aofUse, isRdbReplaced, knowsAof, newer }: Facts): boole
   return aof === undefined || (aof.isUnused && (!knowsAof || isRdbReplaced || isStray));
 };
 /** A file of 0 bytes counts as empty but may have lost its data, so a plain server must read it. */
-const mayIgnoreRdb = (it: Facts): boolean =>
-  isAlone(it) || (isYes(it) && it.rdb?.isEmpty === true);
+const mayIgnoreRdb = (it: Facts): boolean => isAlone(it) || (isYes(it) && it.rdb?.isEmpty === true);
 /** True if the RDB file has every write of the AOF, and perhaps more. */
 const rdbHasAll = ({ isRdbReplaced, newer }: Facts): boolean =>
   !isRdbReplaced && (newer === 'same' || newer === 'rdb');

@@ -3,7 +3,14 @@
  * file knows those formats.
  */
 import type { FoundRdb, Survey } from './file-choice.ts';
-import { blankRecord, checksumOf, type PeerRecord, type RunEnd, type RunRecord, stampOf } from './record.ts';
+import {
+  blankRecord,
+  checksumOf,
+  type PeerRecord,
+  type RunEnd,
+  type RunRecord,
+  stampOf,
+} from './record.ts';
 
 export interface OldTexts {
   /** `.DBFILENAME.state`: how the AOF related to the RDB file. */

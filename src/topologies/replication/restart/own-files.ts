@@ -66,7 +66,16 @@ export class OwnFiles {
     this.#wasJudged = true;
     const isAofOwn = this.#run.record.isAofOwn || aof.log.state === 'on';
     const replicas = replication.replicas.countAt(0);
-    this.data.note(this.#update({ ...adopted, isAofOwn, isCopied: undefined, sentinels, replicas, end: 'crash' }));
+    this.data.note(
+      this.#update({
+        ...adopted,
+        isAofOwn,
+        isCopied: undefined,
+        sentinels,
+        replicas,
+        end: 'crash',
+      }),
+    );
   }
 
   /** Called just before the process exits. */
@@ -87,7 +96,8 @@ export class OwnFiles {
     const { files, record, survey } = this.#run;
     const isUnchanged = survey?.rdb !== undefined && changeOf(this.data.rdb, survey.rdb) === 'none';
     if (!savedPosition.hasLoadedRdb || !isUnchanged) return {};
-    const isRestored = files.rdb.is === 'restored' || record.isCopied || record.restoredPosition !== undefined;
+    const isRestored =
+      files.rdb.is === 'restored' || record.isCopied || record.restoredPosition !== undefined;
     if (!isRestored || isReplica || startupData.report === undefined) return { isRdbOwn: true };
     const offset = savedPosition.origin.isKnown ? savedPosition.origin.offset : 0;
     const position = { id, offset, lastWrite: { offset, isExact: false } };

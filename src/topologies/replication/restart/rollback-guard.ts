@@ -167,7 +167,11 @@ export class RollbackGuard {
       askedSeconds: this.#secondsSince(this.#askedUs),
       earlier:
         last?.finding === 'rollback'
-          ? { seconds: this.#secondsSince(last.sinceUs), awaitsFailover: this.state === 'failover', isRefused: last.response === 'refused' }
+          ? {
+              seconds: this.#secondsSince(last.sinceUs),
+              awaitsFailover: this.state === 'failover',
+              isRefused: last.response === 'refused',
+            }
           : undefined,
     };
   }

@@ -77,7 +77,12 @@ const cases: readonly (readonly [string, Fields, Partial<RollbackCase>, string])
   ['was copied after a crash', copied, {}, 'rollback refused'],
   ['was copied a while ago', { ...copied, ...old }, waiting, 'rollback refused'],
   ['was copied with every write', { ...copied, ...from(ours, 500) }, {}, 'none follow'],
-  ['was copied where no failover can follow', copied, { failover: 'impossible' }, 'rollback follow'],
+  [
+    'was copied where no failover can follow',
+    copied,
+    { failover: 'impossible' },
+    'rollback follow',
+  ],
   ['was copied while the replica is barred', copied, { isBarred: true }, 'rollback follow'],
   ['was copied after an earlier shutdown', copiedWhole, {}, 'rollback follow'],
   ['was copied and meets its successor', copiedWhole, { claim: 'persisted' }, 'rollback refused'],

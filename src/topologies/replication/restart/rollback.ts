@@ -57,7 +57,9 @@ export interface RollbackCase {
   /** The time since the replica last asked for a failover that was possible. */
   readonly askedSeconds: number;
   /** Set if an earlier handshake found a rollback, and the replica has not synced since. */
-  readonly earlier: { readonly seconds: number; readonly awaitsFailover: boolean; readonly isRefused?: boolean } | undefined;
+  readonly earlier:
+    | { readonly seconds: number; readonly awaitsFailover: boolean; readonly isRefused?: boolean }
+    | undefined;
 }
 
 export interface Verdict {
@@ -72,7 +74,10 @@ export function judgeRestart(facts: RollbackCase): Verdict {
   // If a complete copy lacks writes that this primary has sent, it is an older one.
   const isRestore = isBarred === true || (startup?.copy === 'complete' && claim === 'live');
   if (startup?.copy === undefined || isRestore || policy === 'follow') return judge(facts);
-  const { finding, response } = judge({ ...facts, primary: { ...primary, startup: { ...startup, source: 'own' } } });
+  const { finding, response } = judge({
+    ...facts,
+    primary: { ...primary, startup: { ...startup, source: 'own' } },
+  });
   const waits = response === 'failover' || (finding === 'rollback' && earlier?.isRefused === true);
   return { finding, response: waits ? 'refused' : response };
 }

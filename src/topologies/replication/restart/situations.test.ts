@@ -190,8 +190,7 @@ const ours: PeerRecord = {
   end: 'crash',
 };
 const oldPeers = (own: string) =>
-  readOldRecords({ state: '', own, history: '', lastRun: '' }, { rdb, manifest }).record
-    ?.peers;
+  readOldRecords({ state: '', own, history: '', lastRun: '' }, { rdb, manifest }).record?.peers;
 const own090 = 'rdb 9 saved 100\naof 7 sum 100 50\nsentinel 3\nreplicas 2\nend crash\ncreated 50\n';
 const nothing = { isEmpty: true, hasPosition: false };
 const rdbReplaced = 'other: the RDB file is not the one that this server left';

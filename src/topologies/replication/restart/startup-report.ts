@@ -56,7 +56,9 @@ export function startupOf(
     const position = parseDataPosition(fields.get('startup_data_position') ?? '');
     const hasNewWrites = fields.get('startup_data_changed') !== 'no';
     const isEmpty = fields.get('startup_data_empty') === 'yes';
-    const copy = (['complete', 'partial'] as const).find((it) => it === fields.get('startup_data_copy'));
+    const copy = (['complete', 'partial'] as const).find(
+      (it) => it === fields.get('startup_data_copy'),
+    );
     return { copy, hasNewWrites, isEmpty, position, seconds, source };
   }
   const { ancestors = [], secondId, secondOffset } = lineage;
