@@ -3,14 +3,15 @@
  * *rolled back* if it is known to have lost writes that the replica has. The rule is a pure
  * function of a `RollbackCase`; `test/model/rollback.pml` is its model.
  *
- * (1) A primary is rolled back only if it loaded nothing, a strict prefix of the replica's history,
- *     or a stream that a promotion had ended before the replica restarted. Writes count, not
- *     offsets, which PINGs and Pub/Sub messages also advance.
+ * (1) A primary is rolled back only if it loaded nothing, or a strict prefix of the replica's
+ *     history. Writes count, not offsets, which PINGs and Pub/Sub messages also advance.
  * (2) A replica displaces a rolled-back primary only if nobody has replaced the primary's files,
  *     and only before clients have come to rely on the primary's new writes.
  * (3) A replica waits for an operator only if it is configured to, if a rolled-back primary lacks
  *     semi-synchronous writes, or if that primary's files can have been moved as well as restored.
- * (4) In every other case the replica syncs, as in Redis.
+ * (4) A server that has restarted with an old `replicaof` may name the primary that it replaced. If
+ *     both have writes of their own, only the Sentinels know which counts, so it waits for them.
+ * (5) In every other case the replica syncs, as in Redis.
  */
 import { endOf, type Lineage, type PrimaryReport, sharedOffset } from '../lineage.ts';
 import type { LastWrite } from '../position/data-position.ts';
@@ -84,6 +85,7 @@ export function judgeRestart(facts: RollbackCase): Verdict {
 
 function judge(facts: RollbackCase): Verdict {
   const { data, earlier, isSemiSync, policy, primary } = facts;
+  if (policy !== 'follow' && mayBeSuccessor(facts)) return { finding: 'doubt', response: 'refused' };
   // The file that FLUSHALL saves may have an offset from before that command.
   const areBothEmpty = data.isEmpty && primary.startup?.isEmpty === true;
   const isSuspect = hasClaim(facts) && hasRestarted(facts) && !areBothEmpty;
@@ -125,8 +127,7 @@ function hasRestarted({ data, policy, primary }: RollbackCase): boolean {
 }
 
 /** See (1). */
-function isRolledBack(facts: RollbackCase): boolean {
-  const { claim, data, isSemiSync, linkDownSeconds, primary } = facts;
+function isRolledBack({ data, isSemiSync, linkDownSeconds, primary }: RollbackCase): boolean {
   const { lineage, startup } = primary;
   if (startup === undefined) return false;
   const ours = wholeLineage(data);
@@ -140,11 +141,19 @@ function isRolledBack(facts: RollbackCase): boolean {
     return (startup.source === 'own' || isSemiSync) && wasJustLinked && hasWriteAfter(0);
   }
   const end = endOf(ours, position.id);
-  if (end === undefined) return false;
-  // A replica that has restarted may name a primary that a failover has replaced since.
-  const isReplaced = claim !== 'live' && position.id !== ours.id;
-  const isBehind = position.lastWrite.offset <= end || isReplaced;
-  return isBehind && hasWriteAfter(Math.min(position.offset, end));
+  const isPrefix = end !== undefined && position.lastWrite.offset <= end;
+  return isPrefix && hasWriteAfter(Math.min(position.offset, end));
+}
+
+/** See (4). */
+function mayBeSuccessor({ claim, data, failover, primary }: RollbackCase): boolean {
+  const { startup } = primary;
+  if ((claim !== 'persisted' && claim !== 'unplaced') || failover === 'impossible') return false;
+  if (startup?.source !== 'own' || startup.position === undefined) return false;
+  if (startup.hasNewWrites || startup.seconds >= failoverWindowSeconds) return false;
+  const { id, lastWrite } = startup.position;
+  const end = id === data.lineage.id ? undefined : endOf(wholeLineage(data), id);
+  return end !== undefined && lastWrite.offset > end && data.lastWrite.offset > end;
 }
 
 /** See (2). */
