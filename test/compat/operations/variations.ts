@@ -77,13 +77,22 @@ export function drawPlan(seed: number): Plan {
   return seed < relocationSeedMin ? varied : withRelocations(varied, random);
 }
 
-/** A move directly follows a stop, because `cp -r` would drop the `touch` of a restore. */
+/**
+ * `cp -r` hides a `touch` until the next start. That is all that marks a file which is copied back
+ * beside the other one, whereas the manual moves the other one away.
+ */
 function withRelocations(plan: Plan, random: Prng): Plan {
   const tools = Object.keys(relocationTools) as (keyof typeof relocationTools)[];
-  const steps = plan.steps.flatMap((step): Step[] => {
+  const steps = plan.steps.flatMap((step, i): Step[] => {
     const stops = step.is === 'stop' || step.is === 'kill' || step.is === 'nosave';
     if (!stops || !random.chance(0.6)) return [step];
-    return [step, { is: 'relocate', rank: step.rank, tool: random.pick(tools) }];
+    const { rank } = step;
+    const next = plan.steps
+      .slice(i)
+      .find((it) => (it.is === 'start' || it.is === 'copy-back') && it.rank === rank);
+    const drawn = random.pick(tools);
+    const tool = drawn === 'cp-r' && next?.is === 'copy-back' ? 'cp-a' : drawn;
+    return [step, { is: 'relocate', rank, tool }];
   });
   return { ...plan, steps };
 }

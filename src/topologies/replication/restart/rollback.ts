@@ -85,7 +85,8 @@ export function judgeRestart(facts: RollbackCase): Verdict {
 
 function judge(facts: RollbackCase): Verdict {
   const { data, earlier, isSemiSync, policy, primary } = facts;
-  if (policy !== 'follow' && mayBeSuccessor(facts)) return { finding: 'doubt', response: 'refused' };
+  if (policy !== 'follow' && mayBeSuccessor(facts))
+    return { finding: 'doubt', response: 'refused' };
   // The file that FLUSHALL saves may have an offset from before that command.
   const areBothEmpty = data.isEmpty && primary.startup?.isEmpty === true;
   const isSuspect = hasClaim(facts) && hasRestarted(facts) && !areBothEmpty;
