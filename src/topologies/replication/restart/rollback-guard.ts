@@ -162,6 +162,7 @@ export class RollbackGuard {
       claim: this.#claim,
       failover: this.#failover,
       isBarred: this.#isBarred,
+      isCluster: this.#server.cluster !== undefined,
       isSemiSync: (this.confirmsWrites || isConfigured) && !replication.withholdsAcks,
       linkDownSeconds: this.#secondsSince(this.#linkedUs),
       askedSeconds: this.#secondsSince(this.#askedUs),
@@ -189,7 +190,7 @@ export class RollbackGuard {
   /** Where the AOF's annotations place the data. That is too vague for a partial resync. */
   get #loaded(): Pick<ReplicaData, 'lastWrite' | 'lineage'> | undefined {
     const position = parseDataPosition(this.#server.loading.position);
-    if (position === undefined) return undefined;
+    if (position === undefined || this.#server.cluster !== undefined) return undefined;
     const { id, lastWrite, offset } = position;
     return { lastWrite, lineage: { id, offset, secondId: noId, secondOffset: -1 } };
   }

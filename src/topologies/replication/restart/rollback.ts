@@ -52,6 +52,8 @@ export interface RollbackCase {
   readonly failover: 'possible' | 'expected' | 'impossible';
   /** True if the operator has barred this replica from promotion, as for a restore. */
   readonly isBarred?: boolean;
+  /** A cluster node records its role, so it never returns to an old one. */
+  readonly isCluster?: boolean;
   readonly isSemiSync: boolean;
   /** The time since the link to this primary was last up. Infinite if it never was. */
   readonly linkDownSeconds: number;
@@ -147,9 +149,10 @@ function isRolledBack({ data, isSemiSync, linkDownSeconds, primary }: RollbackCa
 }
 
 /** See (4). */
-function mayBeSuccessor({ claim, data, failover, primary }: RollbackCase): boolean {
+function mayBeSuccessor({ claim, data, failover, isCluster, primary }: RollbackCase): boolean {
   const { startup } = primary;
-  if ((claim !== 'persisted' && claim !== 'unplaced') || failover === 'impossible') return false;
+  if (isCluster === true || failover === 'impossible') return false;
+  if (claim !== 'persisted' && claim !== 'unplaced') return false;
   if (startup?.source !== 'own' || startup.position === undefined) return false;
   if (startup.hasNewWrites || startup.seconds >= failoverWindowSeconds) return false;
   const { id, lastWrite } = startup.position;
