@@ -157,7 +157,8 @@ function mayBeSuccessor({ claim, data, failover, isCluster, primary }: RollbackC
   if (startup.hasNewWrites || startup.seconds >= failoverWindowSeconds) return false;
   const { id, lastWrite } = startup.position;
   const end = id === data.lineage.id ? undefined : endOf(wholeLineage(data), id);
-  return end !== undefined && lastWrite.offset > end && data.lastWrite.offset > end;
+  if (end === undefined) return false;
+  return [lastWrite, data.lastWrite].every(({ isExact, offset }) => isExact && offset > end);
 }
 
 /** See (2). */
