@@ -97,7 +97,8 @@ groups:
       - alert: MemoryNearLimit
         # A full cache is healthy while it has keys that its policy can evict.
         expr: >-
-          (redis_memory_used_bytes - redis_mem_not_counted_for_eviction_bytes) / (redis_memory_max_bytes > 0) > 0.9
+          (redis_memory_used_bytes - redis_mem_not_counted_for_eviction_bytes)
+          / (redis_memory_max_bytes > 0 or starling_maxmemory_automatic > 0) > 0.9
           unless on (instance, job) (
             redis_instance_info{maxmemory_policy=~"allkeys-.*"}
             or redis_instance_info{maxmemory_policy=~"volatile-.*"} and on (instance, job)
@@ -106,7 +107,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} uses more than 90 % of maxmemory and has little or nothing to evict"
+          summary: "{{ $labels.instance }} uses more than 90 % of its limit and has little or nothing to evict"
           runbook: docs/runbooks/memory.md
       - alert: RssNearLimit
         expr: redis_memory_used_rss_bytes / starling_memory_limit_bytes > 0.95 and starling_memory_limit_used_bytes / starling_memory_limit_bytes > 0.9

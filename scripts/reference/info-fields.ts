@@ -58,6 +58,10 @@ const memory: Field[] = [
     'memory_limit_used_bytes',
     'The memory that counts against that limit, including other processes that share it, without page cache',
   ],
+  [
+    'maxmemory_automatic',
+    'The [automatic limit](../operations/running.md#memory) as last measured, or 0 if `maxmemory` is set',
+  ],
 ];
 
 const config: Field[] = [

@@ -5,6 +5,8 @@
  *   the arena is fragmented and about to outgrow `maxmemory`   unless `activedefrag no` is explicit
  *   waste exceeds the `active-defrag-*` thresholds             with `activedefrag yes`
  *
+ * The automatic limit counts as `maxmemory`.
+ *
  * A cycle runs in the scheduler's slices, which a timer requests. Near `maxmemory`, it also gets a
  * slice whenever it has fallen behind the growth of the arena.
  *
@@ -50,7 +52,7 @@ export class ActiveDefrag {
   readonly #server: Server;
   readonly #arena: Arena;
   #isOn = false;
-  #keepsLimit = false;
+  #isOff = false;
   #marginBytesMin = marginBytesMin;
   #isScheduled = false;
   /** A catch-up that has just `run` must not request another one at the end of its own event. */
@@ -83,8 +85,7 @@ export class ActiveDefrag {
     this.#arena = engine.keyspace.arena;
     config.watch(['activedefrag', 'active-defrag-threshold-lower', 'maxmemory'], () => {
       this.#isOn = config.bool('activedefrag');
-      const isOff = !this.#isOn && config.isGiven('activedefrag');
-      this.#keepsLimit = !isOff && config.integer('maxmemory') > 0;
+      this.#isOff = !this.#isOn && config.isGiven('activedefrag');
       const headroomBytes =
         server.platform.host.memoryLimitBytes('known') - config.integer('maxmemory');
       const holeBytes = Math.min(usualHoles.bytes, usualHoles.headroomShare * headroomBytes);
@@ -104,6 +105,11 @@ export class ActiveDefrag {
 
   get totalMs(): number {
     return Math.floor(this.#finishedUs / 1000) + this.currentMs;
+  }
+
+  /** The holes that the last cycle could not close. */
+  get stuckBytes(): number {
+    return Math.min(this.#remainingHoleBytes, this.#arena.activeBytes - this.#arena.usedBytes);
   }
 
   resetStats(): void {
@@ -159,8 +165,14 @@ export class ActiveDefrag {
     return switches.pausesCron || (this.cpuPercent === 0 && this.#arena.isLowOnMemory);
   }
 
+  get #keepsLimit(): boolean {
+    return !this.#isOff && this.#server.engine.memoryLimit.limitBytes > 0;
+  }
+
   get #marginBytes(): number {
-    const bytes = Math.max(this.#server.engine.memoryLimit.limitBytes, this.#arena.usedBytes);
+    const { automaticLimit, engine } = this.#server;
+    if (engine.memoryLimit.isAutomatic) return automaticLimit.compactionBytes;
+    const bytes = Math.max(engine.memoryLimit.limitBytes, this.#arena.usedBytes);
     return Math.max(this.#marginBytesMin, marginShare * bytes);
   }
 

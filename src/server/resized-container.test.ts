@@ -40,8 +40,8 @@ test("a new server's first writes are reported, evict nothing and take little of
   assert.match(written(6), /mem_early_writes:0\r.*evicted_keys:0/s);
 });
 
-test('without maxmemory, the limit is read only when a percentage is set', (t) => {
-  let limit = 100e6;
+test('without maxmemory, an idle server with ample memory reads the limit only for a percentage', (t) => {
+  let limit = 400e6;
   const memoryLimitBytes = t.mock.fn(() => limit);
   const server = new SimServer(1);
   server.start([], (platform) => {

@@ -29,6 +29,7 @@ import { positionMark } from '../topologies/replication/position/data-position.t
 import { Replication } from '../topologies/replication/replication.ts';
 import type { Shard } from '../topologies/shards/shard.ts';
 import { ActiveDefrag } from './active-defrag.ts';
+import { AutomaticLimit } from './automatic-limit.ts';
 import { BackgroundWork } from './background-work.ts';
 import type { ClientConnection } from './clients/connection.ts';
 import { ownPort } from './clients/tls.ts';
@@ -57,6 +58,7 @@ import { Shutdown } from './shutdown.ts';
 export class Server extends Runtime {
   readonly memory: MemoryWatch;
   readonly activeDefrag: ActiveDefrag;
+  readonly automaticLimit: AutomaticLimit;
   readonly backgroundWork: BackgroundWork;
   readonly memoryPressure: MemoryPressure;
   readonly memoryReturn: MemoryReturn;
@@ -115,6 +117,7 @@ export class Server extends Runtime {
     this.memory = new MemoryWatch(engine, platform.host, () => clientBytes(this));
     this.memoryPressure = new MemoryPressure(this);
     this.memoryReturn = new MemoryReturn(engine, platform.host, () => this.forgetRequests());
+    this.automaticLimit = new AutomaticLimit(this);
     this.activeDefrag = new ActiveDefrag(this);
     this.backgroundWork = new BackgroundWork(this);
     this.saving = new Saving(this);
@@ -196,6 +199,7 @@ export class Server extends Runtime {
   }
 
   protected commandsEnded(): void {
+    this.automaticLimit.keepPace();
     if (this.engine.memoryLimit.limitBytes === 0) return;
     // Evict right after a write, so that later reads see memory within the limit.
     this.engine.memoryLimit.evictSome();

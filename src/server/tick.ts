@@ -57,6 +57,7 @@ function runTick(server: Server): void {
     metrics.sample(startUs, engine.stats);
     server.memory.sample();
     server.followMemoryLimit();
+    server.automaticLimit.tick();
     server.stallMonitor.check(startUs);
   }
   server.memoryPressure.tick();

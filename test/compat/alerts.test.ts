@@ -134,6 +134,11 @@ const cases: readonly (readonly [string | undefined, number, Series])[] = [
   [undefined, 11, full('volatile-lru', 80)],
   [undefined, 11, full('allkeys-lru', 0)],
   [undefined, 11, { redis_memory_max_bytes: 0 }],
+  [
+    'MemoryNearLimit',
+    11,
+    { redis_memory_max_bytes: 0, starling_maxmemory_automatic: 100, redis_memory_used_bytes: 95 },
+  ],
   ['RssNearLimit', 3, resident(97, 95)],
   // RSS includes the pages of the executable, which the kernel can drop.
   [undefined, 3, resident(97, 80)],

@@ -212,6 +212,7 @@ test('the growth of an index slows the writers during a save', () => {
   const node = stage.add('primary').boot();
   finish(stage, overwriteAll(node, 'a'));
   node.order('FT.CREATE i PREFIX 1 text: SCHEMA t TEXT NOSTEM');
+  node.order('CONFIG SET maxmemory 0');
   limitMemory(node, 6000);
   node.order('BGSAVE');
   const { engine, snapshots } = node.server;

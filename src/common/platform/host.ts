@@ -81,8 +81,7 @@ export interface Host {
   readonly adviseHugePages?: (memory: SharedArrayBuffer, length: number) => void;
   /**
    * Returns the whole pages within each range of `memory` to the system, which destroys their
-   * contents. Returns false if that fails. Absent if the runtime cannot do it, or if the server
-   * runs inside an application.
+   * contents. Returns false if that fails. Absent if the runtime cannot do it, and in the test kit.
    */
   readonly discardPages?: (
     memory: SharedArrayBuffer,

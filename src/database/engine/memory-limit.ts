@@ -1,7 +1,7 @@
 /**
- * Enforces `maxmemory`. Before a command that might allocate, keys are evicted until usage is
- * within the limit or the time budget runs out. The scheduler then continues any remaining
- * eviction.
+ * Enforces `maxmemory`, or else the automatic limit (`server/automatic-limit.ts`). Before a command
+ * that might allocate, keys are evicted until usage is within the limit or the time budget runs
+ * out. The scheduler then continues any remaining eviction.
  *
  * Usage comes from the memory account (`stats/memory-account.ts`).
  *
@@ -56,6 +56,10 @@ export class MemoryLimit {
   readonly #engine: MemoryLimitEngine;
   /** 0 means no limit. */
   limitBytes = 0;
+  /** True if `limitBytes` is the automatic limit. */
+  isAutomatic = false;
+  /** Called whenever usage is over the automatic limit, and nothing can be freed. */
+  isExhausted: (() => void) | undefined;
   /** What the last eviction cycle has freed. */
   freedBytes = 0;
   /** The least size of the data since eviction fell behind. */
@@ -73,6 +77,7 @@ export class MemoryLimit {
     const { eviction } = engine.keyspace;
     config.watch(['maxmemory'], () => {
       this.limitBytes = config.integer('maxmemory');
+      this.isAutomatic = false;
       engine.gates.set('memory', this.limitBytes > 0);
       engine.gates.set('memoryQueue', this.limitBytes > 0);
       if (this.limitBytes > 0) this.hasMore?.();
@@ -87,6 +92,13 @@ export class MemoryLimit {
     config.watch(['replica-ignore-maxmemory'], () => {
       this.#ignoredByReplicas = config.bool('replica-ignore-maxmemory');
     });
+  }
+
+  /** 0 lifts the limit. Unlike `maxmemory`, it admits transactions that only read or delete. */
+  setAutomatic(limitBytes: number): void {
+    this.limitBytes = limitBytes;
+    this.isAutomatic = limitBytes > 0;
+    this.#engine.gates.set('memory', this.isAutomatic);
   }
 
   /** Bytes over the limit; 0 or negative if usage is within it. */
@@ -107,7 +119,7 @@ export class MemoryLimit {
   get #isLeft(): boolean {
     const { config, gates, isLoading, keyspace } = this.#engine;
     if (isLoading || gates.busy !== undefined || !keyspace.deletesExpired) return true;
-    if (config.replicaOf() !== undefined) return this.#ignoredByReplicas;
+    if (config.replicaOf() !== undefined) return this.#ignoredByReplicas || this.isAutomatic;
     // A Raft member that waits for another server's deletions must not make its own.
     return keyspace.settings.imports || keyspace.settings.expiry === 'hide';
   }
@@ -139,6 +151,7 @@ export class MemoryLimit {
     }
     this.freedBytes = Math.max(0, startBytes - account.dataBytes);
     latency.sample('eviction-cycle', monotonicUs() - startUs, keyspace.nowMs);
+    if (state === 'full' && this.isAutomatic) this.isExhausted?.();
     if (state !== 'runs') return this.#is(state);
     this.hasMore?.();
     // Reclaiming alone may never reach the limit, so it does not admit more writes.

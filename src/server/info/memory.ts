@@ -40,6 +40,7 @@ export function memorySection(server: Server): InfoSection {
         ['memory_pressure_ms', Math.round(server.memoryPressure.spentUs / 1000)],
         ['memory_limit_bytes', server.platform.host.memoryLimitBytes()],
         ['memory_limit_used_bytes', server.platform.host.memoryChargedBytes()],
+        ['maxmemory_automatic', server.automaticLimit.limitBytes],
       ];
     },
   };

@@ -13,7 +13,7 @@ import type { Platform } from '../../../common/platform/platform.ts';
 import { guestPlatform } from '../../../host/guest.ts';
 import type { RunQueue } from '../../../host/in-process/run-queue.ts';
 import { Resources } from '../../../host/resources.ts';
-import { trimCHeap } from '../../../platforms/node/direct/system.ts';
+import { canAdvise, discardPages, trimCHeap } from '../../../platforms/node/direct/system.ts';
 import { releaseLocks } from '../../../platforms/node/locks/locks.ts';
 import { skipProbeIfTested } from '../../../platforms/node/network/socket-internals-probe.ts';
 import { guestDirectory } from '../../../platforms/node/working-directory.ts';
@@ -62,7 +62,8 @@ export class EmbeddedPlatform {
         options.crashed(report);
         run(report);
       });
-    const own = { ...real, network: this.#network(real), host: { ...real.host, onCrash } };
+    const host = { ...real.host, onCrash, ...(canAdvise() && { discardPages }) };
+    const own = { ...real, network: this.#network(real), host };
     if (soon === undefined) {
       this.platform = own;
       return;

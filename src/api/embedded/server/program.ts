@@ -193,6 +193,7 @@ export class EmbeddedServer {
       if (loss !== undefined) this.#fail(loss);
       else this.#events.post({ is: 'problem', why: unicodeText(refusal) });
     };
+    server.automaticLimit.reached = (why) => this.#events.post({ is: 'problem', why });
     if (!server.config.bool('appendonly')) return;
     server.aof.whyRequired =
       "an embedded database would lose all later writes. To keep no data, use open(':memory:')";

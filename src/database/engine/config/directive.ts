@@ -47,6 +47,8 @@ interface RowBase {
    */
   readonly valkeyName?: string;
   readonly flags?: readonly DirectiveFlag[];
+  /** True if stating the default of a boolean or an integer differs from leaving it unset. */
+  readonly differsIfGiven?: boolean;
 }
 
 export interface BoolRow extends RowBase {
@@ -54,8 +56,6 @@ export interface BoolRow extends RowBase {
   readonly default: boolean;
   /** Other accepted words, each with the value that it stands for. */
   readonly sameAs?: Readonly<Record<string, boolean>>;
-  /** True if setting the default explicitly means something else than leaving it unset. */
-  readonly differsIfGiven?: boolean;
   /** True if a changed default depends on lines that CONFIG REWRITE adds, so it must be written. */
   readonly isDefaultImplied?: boolean;
   readonly check?: Check<boolean>;

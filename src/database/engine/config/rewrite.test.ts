@@ -196,6 +196,11 @@ test('forced, every directive is written, and the crash report lists its own', (
   ]);
 });
 
+test('a maxmemory of 0 is rewritten only if it was stated', () => {
+  assert.doesNotMatch(rewriteConfig('', configOf(''), plain), /^maxmemory /m);
+  assert.match(rewriteConfig('', configOf('maxmemory 0'), plain), /^maxmemory 0$/m);
+});
+
 test('maxmemory as a percentage is shown in bytes, and rewritten as a percentage', () => {
   const config = configOf('maxmemory 60%');
   const caller = { isLocal: true, isLoading: false };

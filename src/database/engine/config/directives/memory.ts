@@ -14,6 +14,7 @@ export const memoryDirectives = {
     unit: 'memory',
     isUnsigned: true,
     takesMemoryShare: true,
+    differsIfGiven: true,
   },
   'maxmemory-policy': {
     kind: 'enum',

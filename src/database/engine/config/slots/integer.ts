@@ -59,10 +59,11 @@ export class IntegerSlot implements Slot {
     const wrong = this.#outOfBounds(value) ?? this.row.check?.(Number(value), checkContext);
     if (wrong !== undefined) return { wrong };
     const before = this.#exact;
+    const isNewlyGiven = this.row.differsIfGiven === true && !this.#isGiven;
     this.#isGiven = true;
     this.#share = share;
     this.#put(this.row.isUnsigned === true ? BigInt.asUintN(64, value) : value);
-    return outcomeOf(this.#exact !== before, this.row);
+    return outcomeOf(this.#exact !== before || isNewlyGiven, this.row);
   }
 
   /** Clamps the value to the `clampedTo` range in the directive's definition. */
@@ -97,7 +98,8 @@ export class IntegerSlot implements Slot {
     const isBytes = this.row.unit?.startsWith('memory') === true && !this.#isPercent();
     const plain = isBytes ? formatMemory(this.#exact) : this.get();
     const text = this.#share === undefined ? plain : `${this.#share}%`;
-    lines.put(this.name, `${this.name} ${text}`, this.#exact !== this.#default);
+    const isNeeded = this.row.differsIfGiven ? this.#isGiven : this.#exact !== this.#default;
+    lines.put(this.name, `${this.name} ${text}`, isNeeded);
   }
 
   #isPercent(): boolean {
