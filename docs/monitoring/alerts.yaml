@@ -95,12 +95,13 @@ groups:
           summary: "Replicas of {{ $labels.instance }} keep repeating full syncs: REPLICATION JOURNAL says why"
           runbook: docs/runbooks/resyncing-replica.md
       - alert: MemoryNearLimit
-        # A full cache is healthy while it has keys that its policy can evict.
+        # A full cache is healthy while it has keys that it can evict.
         expr: >-
           (redis_memory_used_bytes - redis_mem_not_counted_for_eviction_bytes)
           / (redis_memory_max_bytes > 0 or starling_maxmemory_automatic > 0) > 0.9
           unless on (instance, job) (
             redis_instance_info{maxmemory_policy=~"allkeys-.*"}
+            or starling_cache_keys > 0
             or redis_instance_info{maxmemory_policy=~"volatile-.*"} and on (instance, job)
               sum by (instance, job) (redis_db_keys_expiring) / sum by (instance, job) (redis_db_keys) > 0.1
           )

@@ -115,6 +115,8 @@ export const ownDirectives: Descriptions = {
     'With `yes`, a cluster node refuses to start unless its cluster bus requires certificates, which takes `tls-cluster yes` and `tls-auth-clients yes`. Redis 8.12 defaults to `yes`. With a stated `no`, a node that has a password also admits [nodes that do not prove it](../operations/cluster.md#nodes-and-passwords). A cluster of Raft groups has no bus, and ignores this directive.',
   'cluster-announce-views':
     'Lets this node announce different addresses to clients in different networks. Each entry is `NETWORK/BITS=HOST[:PORT]`; separate entries with spaces. Use this directive behind NAT or Docker port mappings; see [Cluster](../operations/cluster.md).',
+  'cache-prefixes':
+    'Keys that begin with one of these prefixes are [evicted first](../operations/running.md#eviction), whatever `maxmemory-policy` is.',
   maxmemory:
     'If this is not set, the server has an [automatic limit](../operations/running.md#memory). An explicit `0` means no limit.',
   activedefrag:

@@ -161,6 +161,11 @@ const backups: Field[] = [
 ];
 
 const stats: Field[] = [
+  [
+    'cache_keys',
+    'Keys that [`cache-prefixes`](../operations/running.md#eviction) marks as a cache',
+  ],
+  ['evicted_cache_keys', 'The part of `evicted_keys` that were such keys'],
   ['postponed_commands', 'Commands that waited because expensive commands had used up a slice'],
   ['waiting_clients', 'Clients whose command waits for the server, and not for other clients'],
   ['read_refusal', 'The error that reads get now, such as `CLUSTERDOWN` or `LOADING`, or `none`'],

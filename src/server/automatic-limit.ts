@@ -9,6 +9,8 @@
  * (3) Gaps in the arena count as free, unless compaction has failed to close them. Otherwise
  *     deleting keys would make no room.
  * (4) The reserve exists for snapshots, so the memory of a running one counts as free.
+ * (5) Evicting a cache key costs little, so their limit is more cautious. It leaves more memory,
+ *     ignores swap space, falls at once, and rises slowly. It is also measured on an idle server.
  */
 import { freeMemory, marginBaseBytes } from '../common/platform/free-memory.ts';
 import type { Server } from './server.ts';
@@ -17,6 +19,10 @@ const mebibyte = 1024 * 1024;
 const reserve = { share: 1 / 16, bytesMin: 64 * mebibyte, limitShareMax: 1 / 4 };
 /** See (2). It is a share of the reserve, and also the lowest limit. */
 const graceShare = 1 / 8;
+/** See (5). The first is a share of the reserve, and the others are times. */
+const cache = { extraShare: 1 / 2, riseUs: 10_000_000, periodUsMax: 5_000_000 };
+/** How fast other users of the memory are assumed to grow. */
+const growthBytesPerUs = 1000;
 /** Compaction needs up to 2.5 margins, which are this share of the reserve. */
 const compactionShare = 1 / 6;
 /** The change of the data that causes a measurement. The share is of the distance to the limit. */
@@ -38,6 +44,9 @@ export class AutomaticLimit {
   #measuredBytes = 0;
   #stepBytes = 0;
   #fittingBytes = Number.POSITIVE_INFINITY;
+  #cacheLimitBytes = Number.POSITIVE_INFINITY;
+  #measuredUs = 0;
+  #idleDueUs = 0;
   #collectionDueUs = 0;
   #commandsAtCollection = 0;
   #isReported = false;
@@ -62,7 +71,11 @@ export class AutomaticLimit {
   }
 
   tick(): void {
-    if (this.#server.engine.memoryLimit.isAutomatic) this.#measure();
+    const { keyspace, memoryLimit, monotonicUs } = this.#server.engine;
+    const watchesCache = this.#isOn && keyspace.eviction.hasCacheKeys;
+    if (memoryLimit.isAutomatic || (watchesCache && monotonicUs() >= this.#idleDueUs)) {
+      this.#measure();
+    }
   }
 
   get #storageBytes(): number {
@@ -93,10 +106,29 @@ export class AutomaticLimit {
     this.compactionBytes = compactionShare * reserveBytes;
     const roomBytes = this.limitBytes - usedBytes;
     this.#stepBytes = Math.min(Math.max(step.share * roomBytes, step.bytesMin), step.bytesMax);
-    const isNear = spareBytes < reserveBytes;
-    memoryLimit.setAutomatic(isNear ? this.limitBytes : 0);
+    // Data that has been swapped out is not charged, and must not make room for more.
+    const residentBytes = Math.min(
+      this.#fittingBytes - free.swapBytes,
+      free.limitBytes - reserveBytes,
+    );
+    this.#follow(Math.max(residentBytes - cache.extraShare * reserveBytes, graceBytes), usedBytes);
+    const isNear =
+      spareBytes < reserveBytes ||
+      (keyspace.eviction.hasCacheKeys &&
+        usedBytes + wastedBytes + reserveBytes > this.#cacheLimitBytes);
+    memoryLimit.setAutomatic(isNear ? this.limitBytes : 0, Math.floor(this.#cacheLimitBytes));
     if (roomBytes > 2 * reserveBytes) this.#isReported = false;
     if (roomBytes < graceBytes / 2) this.#collectSharedHeap();
+  }
+
+  /** Moves the limit for cache keys toward `bytes`; see (5). */
+  #follow(bytes: number, usedBytes: number): void {
+    const nowUs = this.#server.engine.monotonicUs();
+    const share = Math.min(1, (nowUs - this.#measuredUs) / cache.riseUs);
+    const before = Math.min(this.#cacheLimitBytes, bytes);
+    this.#cacheLimitBytes = before + share * (bytes - before);
+    this.#measuredUs = nowUs;
+    this.#idleDueUs = nowUs + Math.min((bytes - usedBytes) / growthBytesPerUs, cache.periodUsMax);
   }
 
   /** `MemoryPressure` leaves an application's heap alone, but its garbage must cause no refusal. */
@@ -120,12 +152,16 @@ export class AutomaticLimit {
     const { host } = platform;
     const limitBytes = host.memoryLimitBytes();
     const owner = limitBytes < host.systemMemoryBytes ? 'container' : 'machine';
-    const [data, used, limit] = [engine.account.dataBytes, host.memoryChargedBytes(), limitBytes].map(
-      (bytes) => Math.round(bytes / mebibyte),
-    );
+    const [data, used, limit] = [
+      engine.account.dataBytes,
+      host.memoryChargedBytes(),
+      limitBytes,
+    ].map((bytes) => Math.round(bytes / mebibyte));
+    const option = host.sharing === undefined ? 'cache-prefixes' : 'the cache option of open()';
     const problem =
       `Writes that add data are refused, because the ${owner} is running out of memory. ` +
-      `${used} of ${limit} MB are in use, ${data} MB for the data. Delete keys, or add memory`;
+      `${used} of ${limit} MB are in use, ${data} MB for the data. Delete keys, or add memory. ` +
+      `If some keys are a cache, name their prefixes in ${option}`;
     log.write('warning', problem);
     this.reached(problem);
   }

@@ -14,7 +14,14 @@ export class BackgroundWork {
   constructor(server: Server) {
     const { engine } = server;
     this.#server = server;
-    this.#tasks = [this.#returnPages, this.#evict, this.#expire, this.#workOnTypes, this.#free];
+    this.#tasks = [
+      this.#returnPages,
+      this.#evict,
+      this.#expire,
+      this.#workOnTypes,
+      this.#free,
+      this.#indexCache,
+    ];
     engine.hasWork = () => engine.scheduler.add(this.#workOnTypes);
     engine.memoryLimit.hasMore = () => engine.scheduler.add(this.#evict);
   }
@@ -56,6 +63,13 @@ export class BackgroundWork {
   };
 
   readonly #evict: Task = () => this.#server.engine.memoryLimit.evictSome();
+
+  readonly #indexCache: Task = () => {
+    const { keyspace, scheduler } = this.#server.engine;
+    while (!this.#isPaused && keyspace.eviction.indexCacheKeys())
+      if (scheduler.isOver()) return true;
+    return false;
+  };
 
   readonly #free: Task = () => {
     const { keyspace, scheduler } = this.#server.engine;

@@ -133,6 +133,7 @@ const cases: readonly (readonly [string | undefined, number, Series])[] = [
   ['MemoryNearLimit', 11, full('volatile-lru', 1)],
   [undefined, 11, full('volatile-lru', 80)],
   [undefined, 11, full('allkeys-lru', 0)],
+  [undefined, 11, { ...full('noeviction', 0), starling_cache_keys: 5 }],
   [undefined, 11, { redis_memory_max_bytes: 0 }],
   [
     'MemoryNearLimit',

@@ -49,8 +49,12 @@ export class Guest {
     copyFileSync(deb, join(directory, 'payload', 'starling.deb'));
     copyFileSync(process.execPath, join(directory, 'payload', 'node'));
     buildSync({
-      entryPoints: [join(sources, 'workload.ts')],
-      outfile: join(directory, 'payload', 'workload.mjs'),
+      entryPoints: [join(sources, 'workload.ts'), join(sources, 'application.ts')],
+      outdir: join(directory, 'payload'),
+      outExtension: { '.js': '.mjs' },
+      banner: {
+        js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);",
+      },
       bundle: true,
       format: 'esm',
       platform: 'node',

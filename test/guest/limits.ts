@@ -78,6 +78,29 @@ export async function sizing(guest: Guest, names: readonly string[]): Promise<vo
   }
 }
 
+/** `application.ts` survives in a small cgroup, with and without the `cache` option. */
+export async function embedded(guest: Guest, seconds: number): Promise<void> {
+  const state = 'systemctl show -P SubState application';
+  for (const mode of ['--cache', '--cache --inline', '', '--inline']) {
+    for (const step of [`--seconds ${seconds}`, '--reopen']) {
+      await guest.run(`
+        systemd-run -q --unit=application --remain-after-exit \\
+          -p MemoryMax=256M -p MemorySwapMax=0 \\
+          /payload/node /payload/application.mjs /var/lib/application ${mode} ${step}`);
+      for (let polls = 0; polls < seconds / 10 + 6 * workloadMinutesMax; polls++) {
+        if (!(await guest.run(`sleep 10; ${state}`)).includes('running')) break;
+      }
+      const report = await guest.run(`
+        journalctl -o cat _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID application)
+        expect success systemctl show -P Result application
+        expect exited ${state}
+        systemctl stop application`);
+      console.log(`embedded ${mode} ${step}: ${report}`);
+    }
+    await guest.run('rm -r /var/lib/application');
+  }
+}
+
 /** A save completes in a cgroup that a neighbor has filled, because there is swap space. */
 export async function swap(guest: Guest): Promise<void> {
   await guest.run(`

@@ -6,6 +6,7 @@
  *     --image DIRECTORY   the base image, which is built if absent; delete it for newer packages
  *     --deb FILE          check this package instead of building one
  *     --workloads LIST    names or seeds of `bench/peak-memory-rule.ts`, for the scenario `sizing`
+ *     --seconds N         the least duration of each run of the scenario `embedded`; 600
  *     --verbose           print the scripts and their output
  *     --shell             afterwards, run each line of standard input as root in the guest
  */
@@ -15,15 +16,17 @@ import { homedir, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
+import { bundleIfOld } from '../../scripts/bundle.ts';
 import { makeDeb } from '../../scripts/deb.ts';
 import { makeExecutable } from '../../scripts/executables.ts';
 import { Guest, provideImage } from './guest.ts';
-import { limits, memory, sizing, swap } from './limits.ts';
+import { embedded, limits, memory, sizing, swap } from './limits.ts';
 import { packageLifecycle } from './package.ts';
 import { powerCuts } from './power-cuts.ts';
 import { ownUnit, takeover } from './units.ts';
 
-type Scenario = (guest: Guest, workloads: readonly string[]) => Promise<void>;
+type Options = { readonly workloads: string; readonly seconds: string };
+type Scenario = (guest: Guest, options: Options) => Promise<void>;
 
 const scenarios: Readonly<Record<string, Scenario>> = {
   limits,
@@ -33,11 +36,12 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   takeover,
   memory,
   swap,
-  sizing,
+  sizing: (guest, { workloads }) => sizing(guest, workloads.split(',')),
+  embedded: (guest, { seconds }) => embedded(guest, Number(seconds)),
 };
 
 const usage = `usage: npm run guest -- [OPTION...] [SCENARIO...]
-options: --image DIRECTORY, --deb FILE, --workloads LIST, --shell, --verbose
+options: --image DIRECTORY, --deb FILE, --workloads LIST, --seconds N, --shell, --verbose
 scenarios: ${Object.keys(scenarios).join(', ')}`;
 
 const printLogs = `
@@ -52,6 +56,7 @@ async function main(directory: string): Promise<void> {
       image: { type: 'string' },
       deb: { type: 'string' },
       workloads: { type: 'string', default: 'large-save,growth,crowd' },
+      seconds: { type: 'string', default: '600' },
       shell: { type: 'boolean' },
       verbose: { type: 'boolean' },
     },
@@ -66,24 +71,25 @@ async function main(directory: string): Promise<void> {
   const image = resolve(values.image ?? join(homedir(), '.cache', 'starling-guest'));
   provideImage(image);
   const deb = values.deb ?? makeDeb(dirname(await makeExecutable('linux-x64')), 'linux-x64');
+  await bundleIfOld();
   const guest = new Guest(directory, image, deb);
   if (values.verbose) guest.trace = console.log;
   try {
     await guest.boot();
     await guest.run('dpkg -i /payload/starling.deb');
     if (names.length > 0) await guest.checkpoint();
-    for (const name of names) await check(guest, name, values.workloads.split(','));
+    for (const name of names) await check(guest, name, values);
     if (values.shell) await shell(guest);
   } finally {
     await guest.cutPower();
   }
 }
 
-async function check(guest: Guest, name: string, workloads: string[]): Promise<void> {
+async function check(guest: Guest, name: string, options: Options): Promise<void> {
   const startMs = performance.now();
   await guest.reset();
   try {
-    await scenarios[name](guest, workloads);
+    await scenarios[name](guest, options);
     console.log(`${name}: passed in ${Math.round((performance.now() - startMs) / 1000)} s`);
   } catch (error) {
     process.exitCode = 1;

@@ -30,6 +30,11 @@ export interface OpenOptions {
    */
   readonly appendfsync?: 'always' | 'everysec' | 'no';
   /**
+   * The prefixes of the keys that are a cache, as in `['page:', 'user:']`. When memory is short,
+   * the least recently used of these keys are evicted. By default, no other key is ever evicted.
+   */
+  readonly cache?: readonly string[];
+  /**
    * Configuration directives, named as in redis.conf: `{ maxmemory: '1gb', save: [3600, 1] }`.
    * Relative paths in them start at the data directory.
    */

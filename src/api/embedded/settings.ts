@@ -46,6 +46,12 @@ const table: OptionTable<OpenOptions> = {
       takes: "'always', 'everysec' or 'no'",
       accepts: (value) => value === 'always' || value === 'everysec' || value === 'no',
     },
+    cache: {
+      takes: "an array of key prefixes without spaces or a final *, such as ['page:']",
+      accepts: (value) =>
+        Array.isArray(value) &&
+        value.every((one) => typeof one === 'string' && /^[^\s\0]*[^\s\0*]$/.test(one)),
+    },
     directives: directivesByName,
     port: {
       takes: 'an integer from 1 to 65535',
@@ -92,6 +98,7 @@ export function settingsOf(unchecked: unknown, isMemory: boolean): Settings {
     if (reserved.has(name) || name.startsWith('raft-'))
       throw new TypeError(`directives: ${name} cannot be set with open()`);
   }
+  if (options.cache?.length) given.set('cache-prefixes', options.cache);
   const { appendfsync, backupTo, port, restoreFrom } = options;
   const directives: Record<string, unknown> = {
     ...hostedDirectives,

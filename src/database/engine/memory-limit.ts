@@ -8,6 +8,8 @@
  * (1) Some memory is freed later than its key: large values that are freed lazily, and the postings
  *     and vectors of deleted documents. That memory is reclaimed before another key is evicted.
  *     Otherwise eviction would see no progress and empty the server.
+ * (2) Cache keys go first. The automatic limit is lower for them, and usage between the two limits
+ *     neither evicts another key nor refuses a write.
  */
 import type { EvictionPolicy } from '../../storage/keyspace/eviction.ts';
 import type { Config } from './config/config.ts';
@@ -64,6 +66,8 @@ export class MemoryLimit {
   freedBytes = 0;
   /** The least size of the data since eviction fell behind. */
   #floorBytes = Number.POSITIVE_INFINITY;
+  /** How far usage may exceed `limitBytes` once no cache key is left; see (2). */
+  #toleratedBytes = 0;
   #timeUsMax = 0;
   #ignoredByReplicas = true;
   /** Called when eviction must continue later. */
@@ -78,12 +82,16 @@ export class MemoryLimit {
     config.watch(['maxmemory'], () => {
       this.limitBytes = config.integer('maxmemory');
       this.isAutomatic = false;
+      this.#toleratedBytes = 0;
       engine.gates.set('memory', this.limitBytes > 0);
       engine.gates.set('memoryQueue', this.limitBytes > 0);
       if (this.limitBytes > 0) this.hasMore?.();
     });
     config.watch(['maxmemory-policy'], () => {
       eviction.policy = policies[config.enumeration('maxmemory-policy')];
+    });
+    config.watch(['cache-prefixes'], () => {
+      eviction.setCachePrefixes(config.text('cache-prefixes'));
     });
     config.watch(['maxmemory-samples', 'maxmemory-eviction-tenacity'], () => {
       eviction.samples = config.integer('maxmemory-samples');
@@ -95,8 +103,10 @@ export class MemoryLimit {
   }
 
   /** 0 lifts the limit. Unlike `maxmemory`, it admits transactions that only read or delete. */
-  setAutomatic(limitBytes: number): void {
-    this.limitBytes = limitBytes;
+  setAutomatic(limitBytes: number, cacheLimitBytes: number): void {
+    const { hasCacheKeys } = this.#engine.keyspace.eviction;
+    this.limitBytes = hasCacheKeys ? Math.min(limitBytes, cacheLimitBytes) : limitBytes;
+    this.#toleratedBytes = limitBytes - this.limitBytes;
     this.isAutomatic = limitBytes > 0;
     this.#engine.gates.set('memory', this.isAutomatic);
   }
@@ -132,7 +142,11 @@ export class MemoryLimit {
 
   /** True if usage is over the limit, and stays there until a client deletes data. */
   get isStuck(): boolean {
-    return this.limitBytes > 0 && this.excessBytes > 0 && !this.#isLeft && !this.canFree;
+    return this.limitBytes > 0 && !this.#isTolerated && !this.#isLeft && !this.canFree;
+  }
+
+  get #isTolerated(): boolean {
+    return this.excessBytes <= this.#toleratedBytes;
   }
 
   /** Evicts keys until usage is within the limit or the time budget runs out. */
@@ -144,8 +158,10 @@ export class MemoryLimit {
     const startBytes = account.dataBytes;
     let state: MemoryState = 'fits';
     for (let steps = 1; account.dataBytes > wanted && state === 'fits'; steps++) {
-      if (!this.#freeSome()) state = 'full';
-      else if (steps % stepsPerClockCheck === 0 && monotonicUs() - startUs > this.#timeUsMax) {
+      if (!this.#freeSome()) {
+        if (this.#isTolerated) break;
+        state = 'full';
+      } else if (steps % stepsPerClockCheck === 0 && monotonicUs() - startUs > this.#timeUsMax) {
         state = 'runs';
       }
     }
@@ -155,7 +171,7 @@ export class MemoryLimit {
     if (state !== 'runs') return this.#is(state);
     this.hasMore?.();
     // Reclaiming alone may never reach the limit, so it does not admit more writes.
-    return this.#is(keyspace.eviction.hasCandidates ? 'runs' : 'full');
+    return this.#is(keyspace.eviction.hasCandidates || this.#isTolerated ? 'runs' : 'full');
   }
 
   /**
@@ -182,7 +198,7 @@ export class MemoryLimit {
       return true;
     }
     if (auxiliary.reclaim()) return true;
-    if (!eviction.evict()) return false;
+    if (!eviction.evictCached() && (this.#isTolerated || !eviction.evict())) return false;
     if (observers.isOn) observers.settle();
     return true;
   }

@@ -95,6 +95,8 @@ function keys({ engine }: Runtime, data: DataParts | undefined): InfoField[] {
     ['expired_time_cap_reached_count', activeExpiry.timeCapReached],
     ['expire_cycle_cpu_milliseconds', Math.floor(activeExpiry.timeUsedUs / 1000)],
     ['evicted_keys', keyspace.eviction.evictedKeys],
+    ['evicted_cache_keys', keyspace.eviction.evictedCacheKeys],
+    ['cache_keys', keyspace.eviction.cacheKeys],
     ['blessed_keys', keyspace.noEvictKeys],
     ['evicted_clients', engine.stats.evictedClients],
     ['evicted_scripts', data?.scripting.scripts.cache.evicted ?? 0],

@@ -49,6 +49,7 @@ export function rdbFormat(
     versionMax === rdbVersions.redis88 && !isOldest && engine.keyspace.values.streams.needRedis88;
   const required = requiredVersion(engine.keyspace, hasStreamState);
   const policy = config.enumeration('maxmemory-policy');
+  const needsIdleTimes = /l(?:ru|rm)$/.test(policy) || config.text('cache-prefixes') !== '';
   const aux: (readonly [string, string])[] = [
     ['redis-ver', redisVersion],
     ['redis-bits', String(platform.host.archBits)],
@@ -65,7 +66,7 @@ export function rdbFormat(
     compresses: config.bool('rdbcompression'),
     ...(use === 'replicas' ? { compressedBytesMin: sentCompressedBytesMin } : {}),
     sums: config.bool('rdbchecksum'),
-    clocks: /l(?:ru|rm)$/.test(policy) ? 'lru' : policy.endsWith('lfu') ? 'lfu' : 'none',
+    clocks: policy.endsWith('lfu') ? 'lfu' : needsIdleTimes ? 'lru' : 'none',
     nowMs,
     lfuDecayMinutes: config.integer('lfu-decay-time'),
     aux,

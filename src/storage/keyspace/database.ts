@@ -1,8 +1,8 @@
 /**
  * One numbered database. Each key is stored in a record, a block of the arena (the off-heap data
  * memory) that a numeric `ref` identifies. This file keeps the hash table of all records consistent
- * with three indexes: keys with an expiry, hashes with expiring fields and, in cluster mode, keys
- * by hash slot. traversal.ts lists and samples the keys.
+ * with its indexes: keys with an expiry, hashes with expiring fields, cache keys and, in cluster
+ * mode, keys by hash slot. traversal.ts lists and samples the keys.
  *
  * (1) A record is in `keys` exactly once. It is in `expiring` if and only if it has the flag
  *     `hasExpiry`.
@@ -34,6 +34,7 @@ import {
   type ValueType,
 } from '../values/value.ts';
 import type { Values } from '../values/values.ts';
+import { CacheIndex, type CacheIndexState } from './cache-index.ts';
 import { eventClasses, type KeyspaceListener, notifyOverwritten } from './events.ts';
 import { FieldIndex } from './field-index.ts';
 import { KeySizes } from './key-sizes.ts';
@@ -57,6 +58,7 @@ export interface DatabaseHost {
   readonly ownKeys: OwnKeys | undefined;
   /** True if keys are indexed by hash slot. */
   readonly knowsSlots: boolean;
+  readonly settings: { readonly cachePrefixes: string };
   readonly hiddenSlots: Uint8Array | undefined;
   hidesSlot(slot: number): boolean;
   isHidden(ref: number): boolean;
@@ -74,6 +76,8 @@ export class Database {
   /** The average TTL for INFO, as estimated by active expiry; 0 if no key has an expiry. */
   averageTtlMs: number;
   sizes: KeySizes;
+  /** Undefined without `cache-prefixes`. */
+  cache: CacheIndex | undefined;
   readonly traversal: Traversal;
   readonly #host: DatabaseHost;
   #keys: number;
@@ -466,6 +470,7 @@ export class Database {
     this.#fields.remove(ref);
     this.sizes.remove(ref);
     this.#slots?.remove(hash, ref);
+    this.cache?.remove(hash, ref);
     tables.remove(this.#keys, hash, ref);
     if (expires(arena, ref)) tables.remove(this.#expiring, hash, ref);
   }
@@ -490,6 +495,7 @@ export class Database {
   take(): TakenKeys {
     this.#host.readers?.replacing(this);
     const indexes = [this.#expiring, ...(this.#slots?.take() ?? [])];
+    if (this.cache !== undefined) indexes.push(this.cache.take());
     const taken = { keys: this.#keys, indexes };
     this.averageTtlMs = 0;
     this.#expiryCursor = 0;
@@ -510,6 +516,10 @@ export class Database {
     [this.#fields, other.#fields] = [other.#fields, this.#fields];
     [this.sizes, other.sizes] = [other.sizes, this.sizes];
     [this.#slots, other.#slots] = [other.#slots, this.#slots];
+    // A database that a replica has loaded out of sight has no index yet.
+    const cache = this.cache?.state;
+    this.adoptCache(other.cache?.state);
+    other.adoptCache(cache);
     this.countHidden();
     other.countHidden();
   }
@@ -523,6 +533,17 @@ export class Database {
     this.#fields.become(other.#fields);
     this.sizes.become(other.sizes);
     if (other.#slots !== undefined) this.#slots?.become(other.#slots);
+    this.adoptCache(other.cache?.state);
+  }
+
+  /** Takes an index that is in the arena, and replaces it if it is not for the present prefixes. */
+  adoptCache(state: CacheIndexState | undefined): void {
+    const host = this.#host;
+    const { cachePrefixes } = host.settings;
+    this.cache = state && new CacheIndex(host, state);
+    if ((state?.prefixes ?? '') === cachePrefixes) return;
+    if (state !== undefined) host.tables.free(state.root);
+    this.cache = cachePrefixes ? CacheIndex.create(host, cachePrefixes, this.size > 0) : undefined;
   }
 
   /** Adds a sampled average TTL to the estimate, with a weight of 2%. */
@@ -536,12 +557,14 @@ export class Database {
     this.#host.tables.insert(this.#keys, hash, ref);
     this.sizes.add(ref);
     if (this.#slots !== undefined) this.#slots.add(hash, ref);
+    this.cache?.add(hash, ref);
   }
 
-  /** Updates the main table and the slot index after a key's record has moved. */
+  /** Updates the main table and the slot and cache indexes after a key's record has moved. */
   #moved(hash: number, ref: number, moved: number): void {
     this.#host.tables.replace(this.#keys, hash, ref, moved);
     if (this.#slots !== undefined) this.#slots.replace(hash, ref, moved);
+    this.cache?.replace(hash, ref, moved);
   }
 
   #remember(ownKeys: OwnKeys, ref: number): void {

@@ -141,6 +141,7 @@ export class Defragmenter {
       for (const key of large.splice(0)) yield* this.#largeValue(db, key, relocation);
     }
     yield* relocateTable(mover, () => db.roots.expiringRoot);
+    yield* relocateTable(mover, () => db.cache?.root ?? 0);
     yield* db.indexes.fields.relocate(mover);
     yield* db.indexes.slots?.relocate(mover) ?? [];
   }
@@ -153,6 +154,7 @@ export class Defragmenter {
     const { fields, slots } = db.indexes;
     if (expires(arena, ref)) tables.replace(db.roots.expiringRoot, hash, ref, moved);
     slots?.replace(hash, ref, moved);
+    db.cache?.replace(hash, ref, moved);
     fields.replace(ref, moved);
     arena.free(ref);
     return moved;
@@ -164,7 +166,7 @@ export class Defragmenter {
    */
   #find(db: Database, hash: number, ref: number): number {
     const { readers, tables } = this.#host;
-    const found = db.traversal.holds(false, hash, ref)
+    const found = db.traversal.holds('all', hash, ref)
       ? ref
       : tables.candidate(db.roots.keysRoot, hash);
     return readers?.locks(found) ? 0 : found;

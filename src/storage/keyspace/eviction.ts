@@ -8,12 +8,15 @@
  *     been freed or reused for another key. Before evicting, we therefore check that the chosen
  *     record is still in the database.
  * (2) An eviction is propagated to replicas and the AOF as a deletion.
+ * (3) Cache keys are sampled from their own index, and have their own pool. Under an LFU policy,
+ *     keys have no time of last use, so cache keys are ranked by their frequency too.
  */
 import { accessClock, expiryOf, isNoEvict } from '../values/value.ts';
 import { idleSeconds, lfuCounter } from './access.ts';
 import type { Database } from './database.ts';
 import { eventClasses } from './events.ts';
 import type { Keyspace } from './keyspace.ts';
+import type { KeyClass } from './traversal.ts';
 
 const poolSize = 16;
 const samplesMax = 64;
@@ -48,6 +51,7 @@ export class Eviction {
   readonly #keyspace: Keyspace;
   /** Sorted by score, with the best candidate last. */
   readonly #pool: Candidate[] = [];
+  readonly #cachePool: Candidate[] = [];
   readonly #refs = new Int32Array(samplesMax);
   readonly #hashes = new Int32Array(samplesMax);
   #policy: EvictionPolicy | undefined;
@@ -55,6 +59,8 @@ export class Eviction {
   /** `maxmemory-samples`: keys sampled from each database. */
   samples = 5;
   evictedKeys = 0;
+  /** The part of `evictedKeys` that `evictCached` has evicted. */
+  evictedCacheKeys = 0;
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
@@ -64,10 +70,52 @@ export class Eviction {
   set policy(policy: EvictionPolicy | undefined) {
     this.#policy = policy;
     this.#pool.length = 0;
+    this.#cachePool.length = 0;
   }
 
-  /** True if the policy allows some existing key to be evicted. */
+  /** `prefixes` are byte strings, separated by spaces. */
+  setCachePrefixes(prefixes: string): void {
+    const { databases, settings } = this.#keyspace;
+    settings.cachePrefixes = prefixes;
+    for (const db of databases) db.adoptCache(db.cache?.state);
+  }
+
+  /** The number of cache keys that have been indexed. */
+  get cacheKeys(): number {
+    return this.#keyspace.databases.reduce((keys, { cache }) => keys + (cache?.size ?? 0), 0);
+  }
+
+  /** Also true while the keys are still being indexed. */
+  get hasCacheKeys(): boolean {
+    const { databases, settings } = this.#keyspace;
+    if (settings.cachePrefixes === '') return false;
+    return databases.some(({ cache }) => cache?.size !== 0 || !cache.isComplete);
+  }
+
+  /** Indexes some keys after a change of the prefixes. Returns false if none were left. */
+  indexCacheKeys(): boolean {
+    const { databases, settings } = this.#keyspace;
+    if (settings.cachePrefixes === '') return false;
+    const db = databases.find(({ cache }) => cache?.isComplete === false);
+    db?.cache?.extend(db.keysRoot);
+    return db !== undefined;
+  }
+
+  /** Evicts a cache key, or gets closer to finding one. Returns false if there is none. */
+  evictCached(): boolean {
+    const { settings } = this.#keyspace;
+    if (settings.cachePrefixes === '') return false;
+    if (this.indexCacheKeys()) return true;
+    const chosen = this.#best('cache', settings.usesLfu ? 'lfu' : 'lru');
+    if (chosen === undefined) return false;
+    this.evictedCacheKeys++;
+    this.#remove(this.#keyspace.databases[chosen.database], chosen.ref);
+    return true;
+  }
+
+  /** True if some existing key may be evicted. */
   get hasCandidates(): boolean {
+    if (this.hasCacheKeys) return true;
     const policy = this.#policy;
     if (policy === undefined) return false;
     return this.#keyspace.databases.some(
@@ -75,11 +123,12 @@ export class Eviction {
     );
   }
 
-  /** Evicts one key. Returns false if no key can be evicted. */
+  /** Evicts one key by the policy. Returns false if no key can be evicted. */
   evict(): boolean {
     const policy = this.#policy;
     if (policy === undefined) return false;
-    const chosen = policy.order === 'random' ? this.#draw(policy) : this.#best(policy);
+    const among = policy.isVolatile ? 'expiring' : 'all';
+    const chosen = policy.order === 'random' ? this.#draw(policy) : this.#best(among, policy.order);
     if (chosen === undefined) return false;
     this.#remove(this.#keyspace.databases[chosen.database], chosen.ref);
     return true;
@@ -117,12 +166,13 @@ export class Eviction {
     return undefined;
   }
 
-  #best(policy: EvictionPolicy): Candidate | undefined {
+  #best(among: KeyClass, order: EvictionOrder): Candidate | undefined {
     const { databases } = this.#keyspace;
-    for (let fills = fillsMax; fills > 0 && this.#fill(policy); fills--) {
-      for (let best = this.#pool.pop(); best !== undefined; best = this.#pool.pop()) {
+    const pool = among === 'cache' ? this.#cachePool : this.#pool;
+    for (let fills = fillsMax; fills > 0 && this.#fill(pool, among, order); fills--) {
+      for (let best = pool.pop(); best !== undefined; best = pool.pop()) {
         const { database, hash, ref } = best;
-        const isThere = databases[database].traversal.holds(policy.isVolatile, hash, ref);
+        const isThere = databases[database].traversal.holds(among, hash, ref);
         if (isThere && this.#mayEvict(ref)) return best;
       }
     }
@@ -130,19 +180,19 @@ export class Eviction {
   }
 
   /** Adds samples from all databases to the pool. Returns false if there are no keys to sample. */
-  #fill({ isVolatile, order }: EvictionPolicy): boolean {
+  #fill(pool: Candidate[], among: KeyClass, order: EvictionOrder): boolean {
     const { databases, random } = this.#keyspace;
     const wanted = Math.min(this.samples, samplesMax);
     const refs = this.#refs;
     const hashes = this.#hashes;
     let isAny = false;
     for (const db of databases) {
-      if ((isVolatile ? db.expiringSize : db.size) === 0) continue;
+      if (sizeOf(db, among) === 0) continue;
       isAny = true;
-      const count = db.traversal.sample(isVolatile, random, wanted, refs, hashes);
+      const count = db.traversal.sample(among, random, wanted, refs, hashes);
       for (let i = 0; i < count; i++) {
         if (!this.#mayEvict(refs[i])) continue;
-        this.#consider(db.index, hashes[i], refs[i], this.#scoreOf(order, refs[i]));
+        this.#consider(pool, db.index, hashes[i], refs[i], this.#scoreOf(order, refs[i]));
       }
     }
     return isAny;
@@ -156,8 +206,7 @@ export class Eviction {
     return lfuCounterMax - lfuCounter(access, nowMs, settings.lfuDecayMinutes);
   }
 
-  #consider(database: number, hash: number, ref: number, score: number): void {
-    const pool = this.#pool;
+  #consider(pool: Candidate[], database: number, hash: number, ref: number, score: number): void {
     let at = 0;
     while (at < pool.length && pool[at].score < score) at++;
     if (pool.length < poolSize) {
@@ -174,4 +223,9 @@ export class Eviction {
     entry.score = score;
     pool[at - 1] = entry;
   }
+}
+
+function sizeOf(db: Database, keys: KeyClass): number {
+  if (keys === 'cache') return db.cache?.size ?? 0;
+  return keys === 'expiring' ? db.expiringSize : db.size;
 }

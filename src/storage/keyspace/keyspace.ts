@@ -141,6 +141,7 @@ export class Keyspace {
     this.expiredKeys = 0;
     this.fieldExpiry.expired = 0;
     this.eviction.evictedKeys = 0;
+    this.eviction.evictedCacheKeys = 0;
     this.activeExpiry.resetStats();
     this.reclaimer.freedObjects = 0;
     this.defragmenter.resetStats();

@@ -31,6 +31,8 @@ export class KeyspaceSettings {
    * True for the LRM (least recently modified) policies: only writes update a key's access time.
    */
   usesLrm = false;
+  /** `cache-prefixes`, which `Eviction.setCachePrefixes` changes. */
+  cachePrefixes = '';
   /** `lfu-log-factor` and `lfu-decay-time` (minutes). */
   lfuLogFactor = 10;
   lfuDecayMinutes = 1;

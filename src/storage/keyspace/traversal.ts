@@ -14,6 +14,9 @@ import type { DatabaseRoots } from './key-walk.ts';
 /** Which keys a traversal finds. See (1). */
 type Scope = 'visible' | 'stored';
 
+/** All keys, those with an expiry, or those that `cache-prefixes` names. */
+export type KeyClass = 'all' | 'expiring' | 'cache';
+
 /** After this many hidden keys in a row, `randomKey` takes the slower way through the slots. */
 const randomTriesMax = 16;
 
@@ -104,23 +107,22 @@ export class Traversal {
 
   /**
    * Fills `refs` and `hashes` with keys that are adjacent in the table, from a random position.
-   * With `isExpiring`, samples only keys with an expiry. Returns the number of keys sampled.
+   * Returns the number of keys sampled.
    */
-  sample(
-    isExpiring: boolean,
-    prng: Prng,
-    count: number,
-    refs: Int32Array,
-    hashes: Int32Array,
-  ): number {
-    const root = isExpiring ? this.#db.expiringRoot : this.#db.keysRoot;
-    return sampleTable(this.#host.arena, root, prng, count, refs, hashes);
+  sample(among: KeyClass, prng: Prng, count: number, refs: Int32Array, hashes: Int32Array): number {
+    const root = this.#tableOf(among);
+    return root === 0 ? 0 : sampleTable(this.#host.arena, root, prng, count, refs, hashes);
   }
 
-  /** Returns true if the record is in the main table or, with `isExpiring`, the expiry table. */
-  holds(isExpiring: boolean, hash: number, ref: number): boolean {
+  /** Returns true if the record is among these keys. It does not read the record. */
+  holds(among: KeyClass, hash: number, ref: number): boolean {
     const { arena, tables } = this.#host;
-    const segment = tables.segmentFor(isExpiring ? this.#db.expiringRoot : this.#db.keysRoot, hash);
-    return segmentHolds(arena, segment, hash, ref);
+    const root = this.#tableOf(among);
+    return root !== 0 && segmentHolds(arena, tables.segmentFor(root, hash), hash, ref);
+  }
+
+  #tableOf(keys: KeyClass): number {
+    if (keys === 'cache') return this.#db.cache?.root ?? 0;
+    return keys === 'expiring' ? this.#db.expiringRoot : this.#db.keysRoot;
   }
 }

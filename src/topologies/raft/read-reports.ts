@@ -4,7 +4,7 @@
  *
  *   report = (database, LFU counter, key)...
  *
- * (1) Reports are hints. They are sent only under an LRU or LFU policy, and are not repeated.
+ * (1) Reports are hints. They are sent only if eviction needs them, and are not repeated.
  * (2) A read is reported if it changes the key's access clock. Under LRU that happens at most once
  *     a second for each key, and under LFU ever more rarely, so other reads are sampled.
  * (3) Reads beyond `bytesPerTickMax` are dropped. A key that is read often gets through later.
@@ -36,8 +36,10 @@ export class ReadReports {
   constructor(raft: ReadReportsHost) {
     const { config, engine } = raft.host;
     this.#raft = raft;
-    config.watch(['maxmemory-policy'], () => {
-      const isNeeded = /l[rf]u$/.test(config.enumeration('maxmemory-policy'));
+    config.watch(['maxmemory-policy', 'cache-prefixes'], () => {
+      const isNeeded =
+        /l[rf]u$/.test(config.enumeration('maxmemory-policy')) ||
+        config.text('cache-prefixes') !== '';
       engine.keyspace.onRead = isNeeded ? this.#read : undefined;
     });
   }

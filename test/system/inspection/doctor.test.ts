@@ -778,6 +778,20 @@ test('disconnections for the output buffer limit count for an hour', async () =>
   assertFinds(await site.doctor(1), {});
 });
 
+test('a queue is reported if its keys can be evicted', async () => {
+  const site = new Site('maxmemory-policy allkeys-lru');
+  assertFinds(await site.doctor(1), {});
+  site.ask(1, 'ZADD bull:mail:marker 0 0');
+  site.ask(1, 'BZPOPMIN bull:mail:marker 1');
+  assertFinds(await site.doctor(1), { queue: /BZPOPMIN.*allkeys-lru can evict jobs/ });
+  site.ask(1, 'CONFIG SET maxmemory-policy noeviction cache-prefixes b');
+  site.ask(1, 'CONFIG REWRITE');
+  assertFinds(await site.doctor(1), { queue: /covers BullMQ's keys/ });
+  site.ask(1, 'CONFIG SET cache-prefixes page:');
+  site.ask(1, 'CONFIG REWRITE');
+  assertFinds(await site.doctor(1), {});
+});
+
 /** Runs the doctor with edited replies. `real` returns the simulated address for an edited one. */
 async function doctorThrough(
   site: Site,

@@ -71,10 +71,11 @@ function limits({ history, info }: Observed): Finding[] {
   const evicted = history.recent('evicted', rowsOfInterest);
   if (limit > 0 && used > limit * nearly) {
     const share = Math.round((used / limit) * 100);
-    const policy = info.text('maxmemory_policy');
-    const then = policy === 'noeviction' ? 'writes are rejected' : 'keys are evicted';
+    const rejects =
+      info.text('maxmemory_policy') === 'noeviction' && !(info.number('cache_keys') > 0);
+    const then = rejects ? 'writes are rejected' : 'keys are evicted';
     found.push({
-      level: policy === 'noeviction' ? 'bad' : 'warn',
+      level: rejects ? 'bad' : 'warn',
       text: `Memory usage is ${share}% of maxmemory (${bytes(limit)}). At the limit, ${then}.`,
       view: 'keys?tab=large',
     });

@@ -352,6 +352,7 @@ search-workers 0
 /** Starling's own directives that apply to a single start-up. */
 const ownHidden = [
   'huge-pages yes',
+  'cache-prefixes',
   'cluster-join',
   'raft-members',
   'raft-clone',

@@ -61,7 +61,8 @@ export function exceedsMemory(ctx: Context, bytes: number): boolean {
   else if (!keyspace.arena.headroom.has(bytes)) return true;
   const { excessBytes, limitBytes } = engine.memoryLimit;
   if (limitBytes === 0 || bytes <= pageBytes || session.repeats) return false;
-  return keyspace.eviction.policy?.isVolatile === false
+  const { hasCacheKeys, policy } = keyspace.eviction;
+  return hasCacheKeys || policy?.isVolatile === false
     ? bytes > limitBytes
     : excessBytes + bytes > 0;
 }

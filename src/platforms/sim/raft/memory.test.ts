@@ -35,6 +35,24 @@ test('the cached log counts as memory in use until it ages, and evicts no key', 
   assert.ok(info(group.leader, 'mem_raft_buffers') < megabyte);
 });
 
+test("the leader's automatic limit evicts cache keys on every member, and no other key", () => {
+  const group = new Group(3, { args: ['--cache-prefixes', 'page:'] });
+  for (const member of group.members) {
+    const host = member.server?.platform.host ?? assert.fail();
+    host.memoryLimitBytes = () => 16 * megabyte;
+    host.memoryChargedBytes = () => 6 * megabyte + arenaOf(member).residentBytes;
+  }
+  const grow = (key: string) => group.ask(group.leader, 'SETRANGE', key, 199_999, 'x');
+  for (let i = 0; i < 110; i++) assert.equal(grow(i < 5 ? `job:${i}` : `page:${i}`), 200_000);
+  group.settle();
+  for (const { server } of group.members) {
+    const { databases, eviction } = server?.engine.keyspace ?? assert.fail();
+    assert.equal(databases[0].size, group.ask(group.leader, 'DBSIZE'));
+    assert.equal(databases[0].size - eviction.cacheKeys, 5);
+    assert.ok(eviction.cacheKeys > 5 && eviction.cacheKeys < 30, `${eviction.cacheKeys} keys`);
+  }
+});
+
 test('data that is deleted during a snapshot does not pile up on any member', () => {
   const group = new Group(1, { args: ['--rdb-key-save-delay', '100000'] });
   fill(group);

@@ -247,6 +247,26 @@ test('what a configuration omits is not an edit, and neither is stating it again
   assert.doesNotMatch(usersOf(group.leader), /user app/);
 });
 
+test('a group has cache-prefixes only once it is set, so older members can join until then', () => {
+  const group = new Group(8);
+  const values = (): unknown[] => {
+    group.advance(4000);
+    return group.members.flatMap(({ raft, server }) => [
+      raft?.settings.get('config cache-prefixes'),
+      server?.engine.keyspace.settings.cachePrefixes,
+    ]);
+  };
+  assert.deepEqual(new Set(values()), new Set([undefined, '']));
+  const [member] = group.followers;
+  restart(group, member, ['--cache-prefixes', 'a:', 'b:']);
+  assert.deepEqual(new Set(values()), new Set(['a: b:']));
+  restart(group, member, []);
+  assert.deepEqual(new Set(values()), new Set(['']));
+  assert.deepEqual(runOn(group, member, 'CONFIG SET cache-prefixes c:'), ['OK']);
+  restart(group, member, []);
+  assert.deepEqual(new Set(values()), new Set(['c:']));
+});
+
 test('what no configuration states any longer is removed, except for passwords', () => {
   const app = ['--role', 'r', '+get', '--user', 'app', 'on', '>a', 'role=r'];
   const args = ['--requirepass', 'pw', '--maxmemory', '1gb', '--timeout', '900', ...app];

@@ -240,6 +240,8 @@ mem_not_counted_for_evict_peak Peak size of the buffers that do not count toward
 allocator_discards_pages 1 if the server can return free pages without copying data
 memory_pressure_ms Total time spent returning memory near the memory limit
 memory_limit_used_bytes Memory that counts against that limit, without page cache
+cache_keys Keys that cache-prefixes marks as a cache
+evicted_cache_keys Evicted keys that were marked as a cache
 maxmemory_automatic Memory in use above which writes are refused if maxmemory is not set
 snapshot_write_delay_ms Total time for which writes waited for a snapshot near the memory limit
 snapshot_memory_cancellations Snapshots that were cancelled at the memory limit

@@ -18,6 +18,7 @@ import { nodeRisks } from './node-rules.ts';
 import { domainsOf } from './outages.ts';
 import { afterFailure, afterRestart } from './predictions.ts';
 import { presentOf, writeRisks } from './present.ts';
+import { queueRisks } from './queue-rule.ts';
 import { merged, type Prediction, type Report, type Rule, type Unchecked } from './report.ts';
 import { configRisks, isConfigUnknown, persistenceRisks } from './restart-rules.ts';
 import { sentinelRisks } from './sentinel-rules.ts';
@@ -42,6 +43,7 @@ export function diagnose(survey: Survey, ignored: readonly Rule[] = []): Report 
     ...loopbackRisks(survey),
     ...moduleRisks(survey),
     ...survey.nodes.flatMap((node) => [...diskSpaceRisks(node), ...outputBufferRisks(node)]),
+    ...survey.nodes.flatMap(queueRisks),
     ...sentinelRisks(survey, shards),
     ...[...promotions.values()].flat(),
     ...reconnections,

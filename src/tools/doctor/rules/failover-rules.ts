@@ -148,6 +148,7 @@ const isLower: IsWorse = (own, primary) => Number(own) < Number(primary);
 
 /** The directives whose change clients would notice. None of them is secret. */
 const comparedSettings: Readonly<Record<string, IsWorse>> = {
+  'cache-prefixes': differs,
   'maxmemory-policy': differs,
   'min-replicas-to-write': isLower,
   'notify-keyspace-events': (own, primary) => [...primary].some((flag) => !own.includes(flag)),

@@ -201,7 +201,12 @@ export async function readNode(transport: Transport, address: string): Promise<N
 }
 
 /** Directives that the rules need and that `CONFIG GET *` may leave out. */
-const hiddenDirectives = ['repl-sync-replicas', 'repl-sync-on-timeout', 'tls-auth-clients-user'];
+const hiddenDirectives = [
+  'repl-sync-replicas',
+  'repl-sync-on-timeout',
+  'tls-auth-clients-user',
+  'cache-prefixes',
+];
 
 async function readServer(ask: Ask, node: Node, info: Reply): Promise<Partial<Node>> {
   // A Raft member would forward some commands to its leader, and wait if there is none.
@@ -210,9 +215,15 @@ async function readServer(ask: Ask, node: Node, info: Reply): Promise<Partial<No
     ['CONFIG', 'GET', '*', ...(isStarling(node) ? hiddenDirectives : [])],
     ['INFO', 'config', ...(isStarling(node) ? ['search_indexes'] : [])],
   );
-  const [users, subscribers, calls] = isRaft
-    ? []
-    : await ask(['ACL', 'LIST'], ['PUBSUB', 'NUMSUB', helloChannel], ['INFO', 'commandstats']);
+  const [calls, users, subscribers] = await ask(
+    ['INFO', 'commandstats'],
+    ...(isRaft
+      ? []
+      : [
+          ['ACL', 'LIST'],
+          ['PUBSUB', 'NUMSUB', helloChannel],
+        ]),
+  );
   const isCluster = node.info.text('cluster_enabled') === '1';
   const [nodes, state] = isCluster ? await ask(['CLUSTER', 'NODES'], ['CLUSTER', 'INFO']) : [];
   const settings = config ? textFields(config) : undefined;

@@ -11,6 +11,7 @@ export const rules = [
   'sizing',
   ...(['version', 'disk-space', 'output-buffer'] as const),
   'modules',
+  'queue',
 ] as const;
 export type Rule = (typeof rules)[number];
 

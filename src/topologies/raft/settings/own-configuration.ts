@@ -33,6 +33,7 @@ import {
   tombstone,
   userPrefix,
 } from './names.ts';
+import { optionalSettings } from './shared-directives.ts';
 import type { SharedSettings } from './shared-settings.ts';
 
 /** What a member's configuration was at its last start. */
@@ -59,7 +60,10 @@ export class OwnConfiguration {
     };
     this.#raft = raft;
     this.#settings = settings;
-    this.initial = settings.configuration();
+    this.initial = new Map([
+      ...optionalSettings.map((name) => [name, ''] as const),
+      ...settings.configuration(),
+    ]);
     this.stated = new Map([...this.initial].filter(([name]) => isStated(name)));
   }
 
@@ -103,7 +107,9 @@ export class OwnConfiguration {
     if (!this.#mayHaveEdits || !isVoter(log.membership, state.id) || this.#raft.hasChanges) return;
     // A directive that the group's version does not share has no value in the group.
     const edits = this.editsSince(state, this.#settings).filter(([name]) => {
-      return isAcl(name) || this.#settings.get(name) !== undefined;
+      return (
+        isAcl(name) || optionalSettings.includes(name) || this.#settings.get(name) !== undefined
+      );
     });
     if (edits.length === 0 || this.#raft.sharding?.hasTakenEdits) this.#settle();
     else if (this.#raft.isLeading) this.accept(state.id, edits);
@@ -130,6 +136,10 @@ export class OwnConfiguration {
     const edits = new Map<string, string>();
     for (const [name, value] of this.stated) {
       if (isDeleted(name, settings)) continue;
+      if (optionalSettings.includes(name) && settings.get(name) === undefined) {
+        if (value !== '') edits.set(name, value);
+        continue;
+      }
       // A directive that only one of two releases shares was not edited.
       const isShared = isAcl(name) || name in configured;
       const isEdited = ![configured[name], written[name]].includes(digestOf(value));

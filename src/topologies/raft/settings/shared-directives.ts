@@ -4,10 +4,12 @@
  */
 
 import type { Config } from '../../../database/engine/config/config.ts';
+import { configPrefix } from './names.ts';
 
 const names = new Set([
   'acl-pubsub-default',
   'busy-reply-threshold',
+  'cache-prefixes',
   'client-output-buffer-limit',
   'client-query-buffer-limit',
   'hll-sparse-max-bytes',
@@ -25,6 +27,12 @@ const names = new Set([
   'timeout',
   'tracking-table-max-keys',
 ]);
+
+/**
+ * Settings that a group has only once they have been set, because a member of the previous release
+ * exits at a setting that it does not know. Their default is empty.
+ */
+export const optionalSettings: readonly string[] = [`${configPrefix}cache-prefixes`];
 
 /** The limits of compact encodings, and the defaults of the data types. */
 const pattern = /^(array|bf|cf|hash|list|search|set|stream|ts|zset)-(?!proc-title)/;

@@ -35,7 +35,12 @@ import {
 } from './names.ts';
 import { OwnConfiguration } from './own-configuration.ts';
 import { Removals, reportName } from './removals.ts';
-import { isSharedDirective, shapesData, sharedDirectives } from './shared-directives.ts';
+import {
+  isSharedDirective,
+  optionalSettings,
+  shapesData,
+  sharedDirectives,
+} from './shared-directives.ts';
 
 /** The part of the server that keeps one setting. It calls `changed` when the leader changes it. */
 export interface SettingOwner {
@@ -98,11 +103,13 @@ export class SharedSettings {
   /** Returns the directives and users as the server has them now. */
   configuration(): Map<string, string> {
     const { config } = this.#raft.host;
-    const directives = sharedDirectives(config);
-    return new Map([
-      ...directives.map((name) => [configPrefix + name, config.textOf(name)] as const),
-      ...this.access.lines,
-    ]);
+    const directives = sharedDirectives(config)
+      .map((name) => [configPrefix + name, config.textOf(name)] as const)
+      .filter(
+        ([name, value]) =>
+          value !== '' || !optionalSettings.includes(name) || this.#values.has(name),
+      );
+    return new Map([...directives, ...this.access.lines]);
   }
 
   get(name: string): string | undefined {
@@ -287,8 +294,9 @@ export class SharedSettings {
   setDirectives(changes: readonly SettingChange[]): string | undefined {
     const { config } = this.#raft.host;
     const values = new Map<string, string>();
-    for (const [name, value] of changes) {
+    for (const [name, given] of changes) {
       const directive = name.slice(configPrefix.length);
+      const value = given ?? (optionalSettings.includes(name) ? '' : undefined);
       if (!name.startsWith(configPrefix) || name === requirePass || value === undefined) continue;
       if (isSharedDirective(config, directive)) values.set(directive, value);
     }
@@ -307,10 +315,14 @@ export class SharedSettings {
   /** Starts again from a snapshot's settings. */
   reset(settings: readonly SettingChange[]): string | undefined {
     const { commitIndex } = this.#raft.consensus;
-    this.record([...this.#values.keys()].map((name) => [name, undefined]));
+    const cleared = [...this.#values.keys()].map((name): SettingChange => [name, undefined]);
+    this.record(cleared);
     this.#pending = [];
     this.record(settings);
-    return this.#applying(() => this.access.rebuild(commitIndex)) ?? this.setDirectives(settings);
+    return (
+      this.#applying(() => this.access.rebuild(commitIndex)) ??
+      this.setDirectives([...cleared, ...settings])
+    );
   }
 
   /** Makes the server match the map. A leader's differences are changes, so they are kept. */

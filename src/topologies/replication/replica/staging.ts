@@ -19,5 +19,6 @@ export function discardStaging({ reclaimer, tables }: Keyspace, { databases }: L
     if (db.size > 0) reclaimer.freeKeys(db.take());
     tables.free(db.roots.keysRoot);
     tables.free(db.roots.expiringRoot);
+    if (db.cache !== undefined) tables.free(db.cache.root);
   }
 }

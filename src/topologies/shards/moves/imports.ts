@@ -127,7 +127,7 @@ export class Imports {
   }
 
   /**
-   * Only a cache, whose every key may be evicted, makes room for an import. In any other shard,
+   * Only cache keys, or a shard whose every key may be evicted, make room for an import. Otherwise
    * each attempt could evict all keys with a TTL and still fail.
    */
   #hasMemoryFor(bytes: number): boolean {
@@ -136,6 +136,7 @@ export class Imports {
     const [{ expiringSize, size }] = keyspace.databases;
     const isCache =
       config.enumeration('maxmemory-policy').startsWith('allkeys') || expiringSize === size;
+    if (keyspace.eviction.hasCacheKeys) return true;
     if (limitBytes === 0 || (isCache && keyspace.eviction.hasCandidates)) return true;
     return excessBytes + bytes + reservedShare * limitBytes <= 0;
   }

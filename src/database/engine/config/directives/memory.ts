@@ -32,6 +32,15 @@ export const memoryDirectives = {
       'allkeys-lrm',
     ],
   },
+  'cache-prefixes': {
+    kind: 'text',
+    default: '',
+    emptyIsUnset: true,
+    flags: ['multi', 'hidden'],
+    check: (value: string) =>
+      /\*(?: |$)/.test(value) ? 'a prefix is not a pattern, so leave out its *' : undefined,
+    normalize: (value: string) => value.split(' ').filter(Boolean).join(' '),
+  },
   'maxmemory-samples': { kind: 'integer', default: 5, min: 1 },
   'maxmemory-eviction-tenacity': { kind: 'integer', default: 10, max: 100 },
   'maxmemory-clients': {
