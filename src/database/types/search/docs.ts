@@ -290,7 +290,7 @@ export const searchDocs: DocsOf<typeof searchRows> = {
   },
   'ft.sugget': {
     summary: 'Return the best autocomplete suggestions for a prefix',
-    complexity: 'O(N), N = suggestions with the prefix',
+    complexity: 'Usually O(M log(N)), M = suggestions returned, N = all suggestions',
     arguments: [
       key(),
       string('prefix'),

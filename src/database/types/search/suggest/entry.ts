@@ -1,8 +1,7 @@
 /**
  * The memory layout of FT.SUGADD suggestions. The suggestions of one Redis key are records in a
- * B+tree (structures/ordered-tree.ts), which sorts by score and then by record key. The score given
- * to the tree is always 0, so the records are sorted by their case-folded text, and suggestions
- * with a common prefix are adjacent. A suggestion's real score is in its record.
+ * tree (tree.ts). They are sorted by their case-folded text, so suggestions with a common prefix
+ * are adjacent.
  *
  *   record   word 1: score (f32) | 2: bytes of the folded text | 3: characters | 4: payload bytes
  *            key: the case-folded text, a zero byte, the text | the payload
@@ -32,9 +31,13 @@ export function bitsOfScore(score: number): number {
   return singleBits[0];
 }
 
-export function scoreOf(view: View, record: number): number {
-  singleBits[0] = view.i32(record, entryWords.score);
+export function scoreOfBits(bits: number): number {
+  singleBits[0] = bits;
   return single[0];
+}
+
+export function scoreOf(view: View, record: number): number {
+  return scoreOfBits(view.i32(record, entryWords.score));
 }
 
 export function foldedOf(view: View, record: number): string {

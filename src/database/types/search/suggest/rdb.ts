@@ -5,7 +5,6 @@
  */
 import { latin1, latin1Bytes } from '../../../../common/base/bytes.ts';
 import type { View } from '../../../../storage/memory/view.ts';
-import { count, TreeCursor } from '../../../../storage/structures/ordered-tree.ts';
 import { encodings, rootOf } from '../../../../storage/values/value.ts';
 import type { ModuleInput, ModuleOutput } from '../../../persistence/rdb/module-codec.ts';
 import { RdbString } from '../../../persistence/rdb/rdb-input.ts';
@@ -13,6 +12,7 @@ import { more, type ValueBuilder, whole } from '../../../persistence/rdb/value-b
 import type { TypeReader, TypeWriter } from '../../../persistence/type-codecs.ts';
 import { payloadBytesMax, suggestionBytesMax, suggestionOf } from './entry.ts';
 import { suggestionTag } from './tag.ts';
+import { count, recordAt } from './tree.ts';
 
 export class SuggestionReader implements TypeReader {
   readonly #builder: ValueBuilder;
@@ -81,28 +81,29 @@ export class SuggestionReader implements TypeReader {
 export class SuggestionWriter implements TypeWriter {
   readonly #view: View;
   readonly #output: ModuleOutput;
-  readonly #cursor: TreeCursor;
-  #hasMore = false;
+  #root = 0;
+  #rank = 0;
 
   constructor(view: View, output: ModuleOutput) {
     this.#view = view;
     this.#output = output;
-    this.#cursor = new TreeCursor(view);
   }
 
   begin(root: number): void {
     this.#output.unsigned(count(this.#view, root));
-    this.#hasMore = this.#cursor.seek(root, 0);
+    this.#root = root;
+    this.#rank = 0;
   }
 
   step(elements: number): boolean {
-    for (let left = elements; left > 0 && this.#hasMore; left--) {
-      const { payload, score, text } = suggestionOf(this.#view, this.#cursor.record());
+    const view = this.#view;
+    const entries = count(view, this.#root);
+    for (let left = elements; left > 0 && this.#rank < entries; left--) {
+      const { payload, score, text } = suggestionOf(view, recordAt(view, this.#root, this.#rank++));
       this.#output.item(latin1Bytes(`${text}\0`));
       this.#output.double(score);
       this.#output.item(latin1Bytes(`${payload}\0`));
-      this.#hasMore = this.#cursor.next();
     }
-    return !this.#hasMore;
+    return this.#rank === entries;
   }
 }

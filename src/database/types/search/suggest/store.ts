@@ -1,15 +1,12 @@
 /**
  * Stores the suggestions of FT.SUGADD in the arena, the memory that holds the keyspace. Each
- * suggestion is a record (entry.ts) in a B+tree, and the records are freed with their tree.
+ * suggestion is a record (entry.ts) in a tree (tree.ts), and the records are freed with their tree.
  */
 import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import type { Digest } from '../../../../common/base/digest.ts';
 import type { Arena } from '../../../../storage/memory/arena.ts';
 import type { Locator, Relocator, Walk } from '../../../../storage/memory/relocator.ts';
-import { count, rankOfKey, TreeCursor } from '../../../../storage/structures/ordered-tree.ts';
-import { OrderedTrees } from '../../../../storage/structures/ordered-tree-editor.ts';
 import { longKeyWords, writeRecordKey } from '../../../../storage/structures/record.ts';
-import { relocateOrderedTree } from '../../../../storage/structures/relocation.ts';
 import type { TypeStore } from '../../../../storage/values/type-registry.ts';
 import { rootOf } from '../../../../storage/values/value.ts';
 import type { ValueHost } from '../../../../storage/values/value-host.ts';
@@ -23,26 +20,33 @@ import {
   suggestionOf,
   textOf,
 } from './entry.ts';
+import {
+  count,
+  createTree,
+  dismantle,
+  nodeBytes,
+  put,
+  rankOfKey,
+  recordAt,
+  relocateEntry,
+  remove,
+} from './tree.ts';
 
 export class SuggestionStore implements TypeStore {
   readonly #arena: Arena;
-  readonly #trees: OrderedTrees;
-  readonly #cursor: TreeCursor;
 
   constructor({ arena }: ValueHost) {
     this.#arena = arena;
-    this.#trees = new OrderedTrees(arena);
-    this.#cursor = new TreeCursor(arena);
   }
 
   create(): number {
-    return this.#trees.create();
+    return createTree(this.#arena);
   }
 
   /** Returns the record of a suggestion, or 0. */
   find(root: number, text: string): number {
     const key = latin1Bytes(`${foldForSorting(text)}\0${text}`);
-    const record = this.#recordAt(root, rankOfKey(this.#arena, root, key, 0, key.length, false));
+    const record = recordAt(this.#arena, root, rankOfKey(this.#arena, root, key));
     return record !== 0 && textOf(this.#arena, record) === text ? record : 0;
   }
 
@@ -61,12 +65,12 @@ export class SuggestionStore implements TypeStore {
     arena.setI32(record, entryWords.foldedBytes, folded.length);
     arena.setI32(record, entryWords.characters, characterCount(text));
     arena.setI32(record, entryWords.payloadBytes, payload.length);
-    if (old === 0) this.#trees.insert(root, 0, record);
-    else this.#replace(root, old, record);
+    put(arena, root, record);
+    if (old !== 0) arena.free(old);
   }
 
   delete(root: number, record: number): void {
-    this.#trees.remove(root, 0, record);
+    remove(this.#arena, root, record);
     this.#arena.free(record);
   }
 
@@ -79,10 +83,10 @@ export class SuggestionStore implements TypeStore {
     let bytes = 0;
     let seen = 0;
     for (const record of this.#records(root)) {
-      bytes += this.#arena.sizeOf(record);
+      bytes += this.#arena.sizeOf(record) + nodeBytes;
       if (++seen === samples) break;
     }
-    return this.#trees.bytesUsed(root) + Math.round((bytes / (seen || 1)) * this.length(ref));
+    return this.#arena.sizeOf(root) + Math.round((bytes / (seen || 1)) * this.length(ref));
   }
 
   copy(ref: number): number {
@@ -92,19 +96,17 @@ export class SuggestionStore implements TypeStore {
       const size = arena.sizeOf(record);
       const copied = arena.alloc(size);
       arena.copyBlock(record, 0, copied, 0, size);
-      this.#trees.append(root, 0, copied);
+      put(arena, root, copied);
     }
     return root;
   }
 
   freeSlice(ref: number, items: number): boolean {
     const root = rootOf(this.#arena, ref);
-    for (let freed = 0; freed < Math.max(1, items);) {
-      const records: number[] = [];
-      const hasMore = this.#trees.freeLeaf(root, records);
-      for (const record of records) this.#arena.free(record);
-      if (!hasMore) return true;
-      freed += records.length + 1;
+    for (let freed = 0; freed < Math.max(1, items); freed++) {
+      const record = dismantle(this.#arena, root);
+      if (record === undefined) return true;
+      if (record !== 0) this.#arena.free(record);
     }
     return false;
   }
@@ -124,26 +126,13 @@ export class SuggestionStore implements TypeStore {
       const root = locate();
       if (root === 0) return;
       rankEnd = Math.min(rankEnd, count(this.#arena, root));
-      const record = this.#recordAt(root, rank);
-      const moved = record === 0 ? 0 : mover.copy(record);
-      if (moved !== record) this.#replace(root, record, moved);
+      relocateEntry(mover, root, rank);
       if (mover.isSpent) yield;
     }
-    yield* relocateOrderedTree(mover, locate);
-  }
-
-  #replace(root: number, old: number, record: number): void {
-    this.#trees.replace(root, 0, old, record);
-    this.#arena.free(old);
-  }
-
-  #recordAt(root: number, rank: number): number {
-    return this.#cursor.seek(root, rank) ? this.#cursor.record() : 0;
   }
 
   *#records(root: number): Generator<number> {
-    const cursor = new TreeCursor(this.#arena);
-    for (let hasMore = cursor.seek(root, 0); hasMore; hasMore = cursor.next())
-      yield cursor.record();
+    const entries = count(this.#arena, root);
+    for (let rank = 0; rank < entries; rank++) yield recordAt(this.#arena, root, rank);
   }
 }

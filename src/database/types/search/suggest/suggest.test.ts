@@ -5,7 +5,9 @@ import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import { Prng } from '../../../../common/base/prng.ts';
 import { slowTest } from '../../../../common/base/slow-test.conformance.ts';
 import type { ModuleItem } from '../../../../storage/keyspace/auxiliary.ts';
+import { rootOf } from '../../../../storage/values/value.ts';
 import { errorOf, openSearch } from '../aggregate/testing.ts';
+import { complete } from './completion.ts';
 import { Dictionaries } from './dictionaries.ts';
 
 test('completions are ranked by score and length, whatever their case', () => {
@@ -36,6 +38,27 @@ test('invalid suggestions change nothing', () => {
   );
 });
 
+test('a completion reads about as much of a large dictionary as of a small one', () => {
+  const random = new Prng(1);
+  for (const scoreOf of [() => 1, (i: number) => i, () => random.float(), () => -random.float()]) {
+    const { ask, tested } = openSearch();
+    const { arena, databases } = tested.keyspace;
+    let added = 0;
+    const readsWith = (entries: number): number => {
+      for (; added < entries; added++) ask('FT.SUGADD s', `a${added}`, scoreOf(added));
+      let reads = 0;
+      const view = new Proxy(arena, {
+        get: (_, name: 'i32') => ++reads && arena[name].bind(arena),
+      });
+      const root = rootOf(arena, databases[0].find(latin1Bytes('s'), 0, 1));
+      complete(view, root, { prefix: 'a', isFuzzy: false, max: 5 });
+      return reads;
+    };
+    const [small, large] = [readsWith(200), readsWith(2000)];
+    assert.ok(large < 4 * small, `${small} and ${large} reads`);
+  }
+});
+
 /** True if some prefix of the word is within `edits` edits of `prefix`. */
 function completes(word: string, prefix: string, edits: number): boolean {
   if (edits < 0 || prefix === '') return edits >= 0;
@@ -58,7 +81,8 @@ slowTest('exact and fuzzy completions equal a scan while suggestions change', ()
     const text = word(5);
     if (random.chance(0.4))
       assert.equal(ask('FT.SUGDEL s', byteText(text)), Number(model.delete(text)));
-    else assert.equal(ask('FT.SUGADD s', byteText(text), step), model.add(text).size);
+    else
+      assert.equal(ask('FT.SUGADD s', byteText(text), random.below(9) - 3), model.add(text).size);
     if (step % 20 !== 0) continue;
     const [prefix, edits] = [word(4), random.below(2)];
     const found = ask(
