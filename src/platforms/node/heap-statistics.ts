@@ -50,8 +50,11 @@ function bunBufferBytes(): number {
 function bunLimitBytes(): number {
   const configured = configuredOldBytes();
   if (Number.isFinite(configured)) return configured;
-  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || totalmem());
-  return Math.min(bunLimitBytesMax, memoryBytes / 2);
+  return Math.min(bunLimitBytesMax, memoryBytes() / 2);
+}
+
+function memoryBytes(): number {
+  return Math.min(totalmem(), process.constrainedMemory() || totalmem());
 }
 
 /** Discards the cached statistics. Call this after a garbage collection. */
@@ -65,7 +68,7 @@ export function forgetHeapStatistics(): void {
  * keeps the young one small unless an option or a worker's limits set one of the two.
  */
 export function heapLimitBytes(): number {
-  const semiSpaceMb = flagMb('max-semi-space-size');
+  const semiSpaceMb = flagValue('max-semi-space-size');
   // The young generation has three such spaces, and some versions round them up.
   const youngMb = 3 * 2 ** Math.ceil(Math.log2(semiSpaceMb));
   const totalBytes = heapStatistics().heap_size_limit;
@@ -76,13 +79,17 @@ export function heapLimitBytes(): number {
 
 /** Returns infinity if no size is configured for the old generation. */
 export function configuredOldBytes(): number {
-  const megabytes = flagMb('max-old-space-size') || resourceLimits?.maxOldGenerationSizeMb;
+  // Node.js converts a percentage to megabytes, and lets it override the other option.
+  const percentage = flagValue('max-old-space-size-percentage');
+  const share = percentage && Math.floor((Math.floor(memoryBytes() / mebibyte) * percentage) / 100);
+  const megabytes =
+    share || flagValue('max-old-space-size') || resourceLimits?.maxOldGenerationSizeMb;
   return (megabytes || Number.POSITIVE_INFINITY) * mebibyte;
 }
 
 /** Returns 0 if the option is not set. */
-function flagMb(name: string): number {
+function flagValue(name: string): number {
   const flags = [process.env.NODE_OPTIONS ?? '', ...process.execArgv].join(' ');
-  const found = flags.replaceAll('_', '-').matchAll(new RegExp(`--${name}=(\\d+)`, 'g'));
+  const found = flags.replaceAll('_', '-').matchAll(new RegExp(`--${name}[= ]+([\\d.]+)`, 'g'));
   return Number([...found].at(-1)?.[1] ?? 0);
 }
