@@ -1,8 +1,7 @@
 /**
  * Ends a server that shares the application's thread, as the exit of a thread would.
  *
- * (1) After `stop`, no timer, job or disk callback of the server runs, and it starts no disk
- *     operation.
+ * (1) After `stop`, no callback of the server runs, and it starts no disk operation.
  * (2) Its locks are released only when its jobs and disk operations have ended.
  */
 
@@ -73,7 +72,9 @@ export class Resources {
     this.#pending++;
     for (const close of this.#closers) close();
     this.#closers.clear();
-    for (const connection of this.#connections.splice(0)) connection.deref()?.destroy();
+    for (const connection of this.#connections.splice(0).map((one) => one.deref())) {
+      if (connection !== undefined) abandon(connection);
+    }
     this.#ended();
   }
 

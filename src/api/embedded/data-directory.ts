@@ -1,13 +1,12 @@
 /** Creates and checks the data directory, and notices if another directory takes its name. */
 
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { byteText } from '../../common/base/byte-text.ts';
 import type { Failure } from '../../common/platform/failure.ts';
 import type { Lock } from '../../common/platform/locks.ts';
-import { canonicalPath, privateName, removeAlias } from '../../host/local-socket.ts';
+import { canonicalPath, privateName } from '../../host/local-socket.ts';
 import { literalPath } from '../../host/options/check.ts';
 import { nodeDisk } from '../../platforms/node/disk.ts';
 import { attemptVoid } from '../../platforms/node/failures.ts';
@@ -15,6 +14,7 @@ import { isInPlace } from '../../platforms/node/locks/lock-directory.ts';
 import { nodeLocks, sharedFileSystemOf } from '../../platforms/node/locks/locks.ts';
 import { onWindows } from '../../platforms/node/working-directory.ts';
 import type { Settings } from './settings.ts';
+import { removeTemporary } from './temporary-directory.ts';
 
 export const lockDetail = 'embedded database';
 const privateMode = 0o700;
@@ -40,18 +40,10 @@ export class DataDirectory {
   }
 
   close(): void {
-    if (this.#isTemporary && !this.isReplaced) {
-      removeAlias(this.path);
-      attemptVoid(() => fs.rmSync(this.path, { recursive: true, maxRetries: 3 }));
-    }
+    if (this.#isTemporary && !this.isReplaced) removeTemporary(this.path);
     if (this.#number !== undefined) fs.closeSync(this.#number);
     this.#number = undefined;
   }
-}
-
-/** Returns the canonical path of a new directory for the sockets of a database in memory. */
-export function temporaryDirectory(): string {
-  return canonicalPath(fs.mkdtempSync(join(tmpdir(), 'starling-memory-')));
 }
 
 /** Returns the directory's canonical path. */

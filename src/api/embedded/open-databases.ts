@@ -10,12 +10,13 @@ import { Worker } from 'node:worker_threads';
 import { held } from '../../platforms/node/held.ts';
 import { warnIfDirectoriesUnsynced } from '../../platforms/node/permissions.ts';
 import { refuseBuildOutput } from './build-output.ts';
-import { pathOf, prepareDirectory, temporaryDirectory } from './data-directory.ts';
+import { pathOf, prepareDirectory } from './data-directory.ts';
 import { OpenDatabase } from './database.ts';
 import type { Database } from './index.ts';
 import { declarationsOf } from './modules.ts';
 import { isServerUrl, needsDirectory, RemoteDatabase } from './remote-database.ts';
 import { isOption, type Settings, settingsOf } from './settings.ts';
+import { temporaryDirectory } from './temporary-directory.ts';
 
 interface Entry {
   readonly settings: Settings;
@@ -43,7 +44,7 @@ export async function openDatabase(path: string | URL, options: object): Promise
   // A tool may be needed to rescue the data.
   if (!isMemory && !settings.isTool && !table().has(resolve(given)))
     refuseBuildOutput(resolve(given));
-  const directory = isMemory ? temporaryDirectory() : prepareDirectory(given, settings);
+  const directory = isMemory ? await held(temporaryDirectory()) : prepareDirectory(given, settings);
   if (!isMemory) warnIfDirectoriesUnsynced();
   const entries = table();
   const known = entries.get(directory);

@@ -21,6 +21,8 @@ const silentMsMax = 10_000;
 const compactedBytesMin = 256 * 1024;
 /** Each interrupted rewrite leaves one more incremental file. */
 const incrementsMax = 2;
+/** An AOF of this many times the size of the data takes much longer to load than to rewrite. */
+const overdueFactor = 3;
 
 interface Closing {
   /** True if the process is exiting, and waits for nothing that can be left to the next run. */
@@ -77,6 +79,16 @@ export function syncNow(server: Server): void {
   compactIfSmall(server);
   log.writer.flush(true);
   log.writer.syncNow();
+}
+
+/** Called after loading. A run that ends without `close` may never finish a background rewrite. */
+export function compactIfOverdue(server: Server): void {
+  const { log, rewrite } = server.aof;
+  if (!isWasteful(server) || !log.isOurs()) return;
+  const isBloated = log.writer.logBytes > overdueFactor * server.engine.account.dataBytes;
+  if (!isBloated && log.manifest.increments.length <= incrementsMax) return;
+  log.settle();
+  rewrite.runNow();
 }
 
 function awaitBackup(server: Server, limitMs: number, done: (why?: string) => void): void {

@@ -24,12 +24,13 @@ import {
   type ThreadStart,
   writeEnding,
 } from '../messages.ts';
-import { closeServer, finishBackup, syncNow } from './closing.ts';
+import { closeServer, compactIfOverdue, finishBackup, syncNow } from './closing.ts';
 import { DataFiles } from './data-files.ts';
 import { sayFarewell } from './farewell.ts';
 import { Handover } from './handover.ts';
 import { EmbeddedPlatform } from './platform.ts';
 import { offerConsole } from './private-console.ts';
+import { releaseMemory } from './release-memory.ts';
 
 /** Lines beyond this number are dropped while the application's thread is blocked. */
 const unreadLinesMax = 10_000;
@@ -208,6 +209,7 @@ export class EmbeddedServer {
   }
 
   #listen(server: Server): void {
+    if (this.#start.completes === undefined) compactIfOverdue(server);
     syncNow(server);
     this.#files?.removeObsolete();
     this.#files?.afterLoad();
@@ -255,8 +257,19 @@ export class EmbeddedServer {
       sayFarewell(this.#server as Server, this.#handover as Handover);
     if (backups?.unsent !== undefined) this.#failure ??= `backup error: ${backups.unsent}`;
     const why = this.#failure === undefined ? undefined : unicodeText(this.#failure).trim();
-    this.#platform.stop(() => this.#events.exited(why));
+    this.#platform.stop(() => {
+      // The command that has stopped the server may still be running.
+      queueMicrotask(() => this.#release());
+      this.#events.exited(why);
+    });
     return why;
+  }
+
+  #release(): void {
+    if (this.#server !== undefined) releaseMemory(this.#server);
+    this.#server = undefined;
+    this.#files = undefined;
+    this.#handover = undefined;
   }
 }
 
