@@ -1,4 +1,4 @@
-/** Preloads the rules also into threads that clear NODE_OPTIONS, as the thread of `open` does. */
+/** Preloads the rules also into threads that clear NODE_OPTIONS, as Starling's do. */
 import { syncBuiltinESMExports } from 'node:module';
 import threads, { type WorkerOptions } from 'node:worker_threads';
 

@@ -4,9 +4,8 @@ import { emptyContext, keepContext } from '../../host/in-process/contexts.ts';
 import { InProcessNetwork } from '../../host/in-process/network.ts';
 import { RunQueue } from '../../host/in-process/run-queue.ts';
 import { attemptVoid } from '../../platforms/node/failures.ts';
-import { configuredOldBytes } from '../../platforms/node/heap-statistics.ts';
 import { held } from '../../platforms/node/held.ts';
-import { withoutNodeOptions } from '../../platforms/node/permissions.ts';
+import { threadOptions } from '../../platforms/node/thread-options.ts';
 import { backgroundTimer, setImmediate } from '../../platforms/node/timers.ts';
 import { InlineSocket } from './inline-socket.ts';
 import {
@@ -150,17 +149,7 @@ function completeBackup(
   return readEnding(ending, 'backup error: the upload did not finish in time');
 }
 
-/** Keeps the application's loaders, preloaded modules and standard streams out of the thread. */
+/** Keeps the application's standard streams out of the thread. */
 function isolation(): WorkerOptions {
-  const heapBytes = configuredOldBytes();
-  return {
-    name: 'starling',
-    ...withoutNodeOptions(),
-    // V8 applies the application's heap limit to the thread too, so the server has to know it.
-    resourceLimits: Number.isFinite(heapBytes)
-      ? { maxOldGenerationSizeMb: heapBytes / 2 ** 20 }
-      : {},
-    stdout: true,
-    stderr: true,
-  };
+  return { name: 'starling', ...threadOptions(), stdout: true, stderr: true };
 }

@@ -3,10 +3,9 @@
  *
  * (1) Node's disables fsync. Files are then opened with O_SYNC, so that every write is durable
  *     when it returns. Directories have no such substitute.
- * (2) A thread gets its permissions from Node's options, so one without them has no restrictions.
  */
 import * as fs from 'node:fs';
-import { isMainThread, type WorkerOptions } from 'node:worker_threads';
+import { isMainThread } from 'node:worker_threads';
 import type { Disk } from '../../common/platform/disk.ts';
 import { attemptVoid } from './failures.ts';
 import { setImmediate } from './timers.ts';
@@ -69,9 +68,4 @@ export function allowsAnyLoopbackPort(): boolean {
   const { Deno } = globalThis as { Deno?: { permissions: DenoPermissions } };
   const status = Deno?.permissions.querySync({ name: 'net', host: '127.0.0.1' });
   return status === undefined || status.state === 'granted';
-}
-
-/** Keeps the application's loaders and preloaded modules out of a thread, unless (2) applies. */
-export function withoutNodeOptions(): WorkerOptions {
-  return isRestricted ? {} : { execArgv: [], env: { ...process.env, NODE_OPTIONS: '' } };
 }

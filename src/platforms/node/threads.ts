@@ -14,7 +14,7 @@ import { type Done, Failure, failure } from '../../common/platform/failure.ts';
 import type { JobOwner, RunningJob, ThreadData, Threads } from '../../common/platform/threads.ts';
 import { attempt, failureOf } from './failures.ts';
 import { startWorker } from './job-code.ts';
-import { threadLimits } from './thread-limits.ts';
+import { threadOptions } from './thread-options.ts';
 import { clearTimeout, setTimeout } from './timers.ts';
 import { closeGate } from './work-gate.ts';
 import { isDirectoryDeleted, type KnownDirectory, knownDirectory } from './working-directory.ts';
@@ -130,7 +130,7 @@ class JobThread {
     };
     this.#outbox = outbox;
     this.#onIdle = onIdle;
-    this.#worker = startWorker({ ...threadLimits(), workerData, transferList: [inbox] });
+    this.#worker = startWorker({ ...threadOptions(), workerData, transferList: [inbox] });
     this.#worker.on('message', (message: FromWorker) => this.#received(message));
     this.#worker.on('error', (error: Error) => this.#finish(new Failure('EJOB', error.message)));
     this.#worker.on('exit', () => {

@@ -1,4 +1,4 @@
-/** Tests `open` in a cluster worker, below `spawnSync`, and under Node's permission model. */
+/** Tests `open` in a cluster worker, below `spawnSync`, with preloads, and with permissions. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
@@ -49,6 +49,28 @@ test('open fails after timeoutMs if an inline owner waits for this process', asy
 });
 
 /** Permits only `code` and `directory`. */
+for (const source of ['the command line', 'NODE_OPTIONS', 'the permission model']) {
+  test(`no thread runs a module that is preloaded with ${source}`, async (t) => {
+    const cwd = scratchDirectory(t);
+    const agent = "if (!require('node:worker_threads').isMainThread) throw new Error('agent');";
+    fs.writeFileSync(join(cwd, 'agent.cjs'), agent);
+    const body = `for (const inline of [false, true]) {
+      const db = await open('data', { inline });
+      await db.call('SET', 'large', Buffer.alloc(20e6));
+      await db.call('BGSAVE');
+      while (/rdb_bgsave_in_progress:1/.test(await db.call('INFO', 'persistence')));
+      console.log(/bgsave_status:(\\w+)/.exec(await db.call('INFO', 'persistence'))[1]);
+      await db.close();
+    }`;
+    const preload = ['--require', './agent.cjs'];
+    const others = source === 'the permission model' ? [...permitting(cwd), '--allow-worker'] : [];
+    const { stdout } = await (source === 'NODE_OPTIONS'
+      ? run(cwd, body, [], preload.join(' '))
+      : run(cwd, body, [...others, ...preload]));
+    assert.equal(stdout, 'ok\nok\n');
+  });
+}
+
 function permitting(directory: string, code = shipped): string[] {
   return [
     '--permission',

@@ -14,6 +14,7 @@ import { isUint8Array } from 'node:util/types';
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import { checkOptions } from '../../../host/options/check.ts';
 import { held } from '../../../platforms/node/held.ts';
+import { threadOptions } from '../../../platforms/node/thread-options.ts';
 import { dateNow } from '../../../platforms/node/timers.ts';
 import { rdbOf } from '../data/values.ts';
 import type {
@@ -78,6 +79,8 @@ export function startThreaded(options: StartServerOptions): Promise<ThreadedServ
   const directory = (typeof starlingDirectory === 'string' && starlingDirectory) || ownDirectory();
   if (directory === '') throw new Error('thread: true is not supported in a bundled application');
   const worker = new Worker(join(directory, 'thread.cjs'), {
+    // Under Yarn Plug'n'Play, the file is in an archive that only Yarn's preloaded module can read.
+    ...(process.versions.pnp === undefined && threadOptions()),
     workerData: { options: others, isLogged: typeof log === 'function' } satisfies ThreadStart,
   });
   const remote = new Remote(worker, typeof log === 'function' ? log : () => {});

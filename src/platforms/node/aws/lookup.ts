@@ -8,7 +8,7 @@ import { type Done, Failure } from '../../../common/platform/failure.ts';
 import type { BucketAccess, BucketQuery } from '../../../common/platform/web.ts';
 import { attempt } from '../failures.ts';
 import { startAwsThread } from '../job-code.ts';
-import { threadLimits } from '../thread-limits.ts';
+import { threadOptions } from '../thread-options.ts';
 
 const lookupMsMax = 120_000;
 const messageLengthMax = 500;
@@ -20,7 +20,7 @@ export function findBucket(
   environment: NodeJS.ProcessEnv = process.env,
 ): void {
   const env = { ...environment, AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true' };
-  const options = { ...threadLimits(), env, stdout: true, stderr: true, workerData: { query } };
+  const options = { ...threadOptions(env), stdout: true, stderr: true, workerData: { query } };
   const worker = attempt(() => startAwsThread(options));
   if (worker instanceof Failure) {
     setImmediate(done, worker);

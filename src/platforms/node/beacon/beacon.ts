@@ -9,7 +9,7 @@ import { Failure } from '../../../common/platform/failure.ts';
 import { attempt } from '../failures.ts';
 import { startBeacon } from '../job-code.ts';
 import type { Tls } from '../network/tls.ts';
-import { threadLimits } from '../thread-limits.ts';
+import { threadOptions } from '../thread-options.ts';
 import { dateNow, setImmediate } from '../timers.ts';
 import type { BeaconOrder } from './beacon-thread.ts';
 
@@ -49,7 +49,7 @@ export class NodeBeacon implements Beacon {
       this.#hasFailed = true;
     };
     const workerData = { dueMs: this.#dueMs };
-    const worker = attempt(() => startBeacon({ ...threadLimits(), workerData }));
+    const worker = attempt(() => startBeacon({ ...threadOptions(), workerData }));
     if (worker instanceof Failure) {
       fail(worker.message);
       return undefined;

@@ -11,7 +11,7 @@ import { startIoThread } from '../job-code.ts';
 import { addressesOf } from '../network/handle-connection.ts';
 import type { Handle } from '../network/socket-internals.ts';
 import type { TlsServerParts } from '../network/tls.ts';
-import { threadLimits } from '../thread-limits.ts';
+import { threadOptions } from '../thread-options.ts';
 import { monotonicMs } from '../timers.ts';
 import type { Exchange } from '../turn.ts';
 import { Balance, leastOf } from './balance.ts';
@@ -181,5 +181,5 @@ export class IoThreadPool implements Exchange {
 }
 
 function startThread(data: IoThreadStart): Worker {
-  return startIoThread({ ...threadLimits(), workerData: data });
+  return startIoThread({ ...threadOptions(), workerData: data });
 }

@@ -6,7 +6,7 @@
 import { connect } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { attemptVoid } from '../failures.ts';
-import { withoutNodeOptions } from '../permissions.ts';
+import { threadOptions } from '../thread-options.ts';
 
 const abandonedCodes = ['ECONNREFUSED', 'ENOENT'];
 /** A thread can take more than 10 s to start on an overloaded host. A timeout counts as alive. */
@@ -46,7 +46,7 @@ export function isAbandonedNow(address: string): boolean {
     // Next.js takes the argument of `new Worker` for a file, and would trace the whole package.
     const worker: Worker = Reflect.construct(Worker, [
       url,
-      { workerData, ...withoutNodeOptions() },
+      { workerData, ...threadOptions() },
     ]);
     worker.on('error', () => {}).unref();
     Atomics.wait(verdict, 0, verdicts.none, threadTimeoutMs);
