@@ -83,6 +83,14 @@ test('Jest: every client version, every way to replace a module, and libraries',
   assert.doesNotMatch(output, /did not exit|DeprecationWarning|console\.(?:warn|error)/);
 });
 
+test('Jest: fake timers do not stop an embedded database', () => {
+  const directory = project('embedded', {}, ['jest/embedded.test.cjs']);
+  const jest = join(libraries, 'jest', 'bin', 'jest.js');
+  const config = JSON.stringify({ transform: {}, testMatch: ['**/*.test.cjs'], testTimeout });
+  const options = ['--runInBand', `--config=${config}`, `--cacheDirectory=${join(top, 'cache')}`];
+  assert.match(run(directory, process.execPath, jest, ...options), /Tests: +4 passed/);
+});
+
 test('Vitest: vi.mock, an alias, a library that is not inlined, and deadlines', () => {
   const packages = { ioredis: 'ioredis', redis: 'redis', bullmq: 'bullmq', vitest: 'vitest' };
   const files = [

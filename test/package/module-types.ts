@@ -107,6 +107,11 @@ defineModule({ name: 'a', commands: { a: { access: 'read', args: ['bytes'],
 
 // The typed client.
 const db = await open(':memory:', { inline: true, modules: [types, annotated] });
+// @ts-expect-error
+export const game: { score: number } = await db.call('JSON.GET', 'k');
+// @ts-expect-error
+export const games: { score: number }[] = await db.transaction([['JSON.GET', 'k']]);
+is<string[]>()(await db.call<string[]>('BLPOP', 'k', 0, { signal: undefined }));
 const client = commandsOf(types, db);
 const bytes = new Uint8Array(1);
 is<[string, Buffer, [boolean, bigint]]>()(await client.all(['a', 'b'], [1, bytes, 's']));

@@ -40,7 +40,7 @@ export async function openDatabase(options: BrowserOptions): Promise<BrowserData
   const local = await LocalServer.start(options);
   const connect = (): Promise<Stream> => openStream(local.platform.network, local.address);
   const connections = new Connections(connect, local.password);
-  const { shared } = connections;
+  const { calls } = connections;
   local.onEnd = (why) => connections.close(why);
   const { address, password } = local;
   const ioredis: IoredisOptions = {
@@ -51,13 +51,13 @@ export async function openDatabase(options: BrowserOptions): Promise<BrowserData
   // The caller states the type of a reply.
   const db: BrowserDatabase = withPlainBytes<BrowserDatabase>({
     ioredis,
-    call: (...words) => shared.call(words, false) as Promise<never>,
-    callBuffer: (...words) => shared.call(words, true) as Promise<never>,
-    transaction: (commands) => shared.transaction(commands, false) as Promise<never>,
-    transactionBuffer: (commands) => shared.transaction(commands, true) as Promise<never>,
+    call: (...words) => calls.call(words, false) as Promise<never>,
+    callBuffer: (...words) => calls.call(words, true) as Promise<never>,
+    transaction: (commands) => calls.transaction(commands, false) as Promise<never>,
+    transactionBuffer: (commands) => calls.transaction(commands, true) as Promise<never>,
     connection: () => withPlainBytes(connections.open()),
     async dump() {
-      await shared.settled();
+      await connections.settled();
       return local.dump() as Promise<Bytes>;
     },
     async close() {

@@ -40,13 +40,22 @@ export type Bytes = ReturnType<Uint8Array['slice']>;
 /** A reply. An integer is a bigint only if a number cannot hold it. Errors occur only in arrays. */
 export type Reply<Text = string> = Text | string | number | bigint | null | Error | Reply<Text>[];
 
-/** A private connection, for WATCH and blocking commands. Its calls work as the database's do. */
+/** The arguments of a command. `signal` ends the wait of a blocking command. */
+export type CallArguments =
+  Argument[] | [...Argument[], { readonly signal: AbortSignal | undefined }];
+
+/** A private connection, as for WATCH. Its calls work as the database's do. */
 export interface BrowserConnection {
-  call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
-  callBuffer<Result = Reply<Bytes>>(command: string, ...args: Argument[]): Promise<Result>;
+  call<Result = Reply>(command: string, ...args: CallArguments): Promise<NoInfer<Result>>;
+  callBuffer<Result = Reply<Bytes>>(
+    command: string,
+    ...args: CallArguments
+  ): Promise<NoInfer<Result>>;
   /** Returns null, and runs nothing, if a watched key has changed. */
-  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result | null>;
-  transactionBuffer<Result = Reply<Bytes>[]>(commands: readonly Command[]): Promise<Result | null>;
+  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<NoInfer<Result> | null>;
+  transactionBuffer<Result = Reply<Bytes>[]>(
+    commands: readonly Command[],
+  ): Promise<NoInfer<Result> | null>;
   close(): Promise<void>;
 }
 
@@ -56,18 +65,23 @@ export interface BrowserDatabase {
   /**
    * Runs a command, as in `call('SET', 'key', 'value')`. An error reply rejects. All calls share
    * one connection, so MULTI, WATCH and a SELECT after the first commands reject. Use `transaction`
-   * or `connection` for these, and `connection` for blocking commands.
+   * or `connection` for these. A command that waits for a key, such as BLPOP, delays no other call.
    */
-  call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
+  call<Result = Reply>(command: string, ...args: CallArguments): Promise<NoInfer<Result>>;
   /** Like `call`, but returns bulk strings as bytes. */
-  callBuffer<Result = Reply<Bytes>>(command: string, ...args: Argument[]): Promise<Result>;
+  callBuffer<Result = Reply<Bytes>>(
+    command: string,
+    ...args: CallArguments
+  ): Promise<NoInfer<Result>>;
   /**
    * Runs commands atomically, and returns their replies. An error reply rejects. If the other
    * commands ran, the error has all the `replies`.
    */
-  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result>;
+  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<NoInfer<Result>>;
   /** Like `transaction`, but returns bulk strings as bytes. */
-  transactionBuffer<Result = Reply<Bytes>[]>(commands: readonly Command[]): Promise<Result>;
+  transactionBuffer<Result = Reply<Bytes>[]>(
+    commands: readonly Command[],
+  ): Promise<NoInfer<Result>>;
   /** Returns a new connection to the logical database that `call` uses. Close it after use. */
   connection(): BrowserConnection;
   /** Returns an RDB file of the data, with every write that was acknowledged before the call. */

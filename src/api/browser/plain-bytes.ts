@@ -2,17 +2,22 @@
  * The embedded API's client returns bytes as a `Buffer`, which in a page is a stand-in of ours.
  * Test runners compare constructors, so replies get the one that the manual promises.
  */
-import type { BrowserConnection } from './index.ts';
+import type { CallArguments, Command } from './index.ts';
 
-type BinaryCalls = Pick<BrowserConnection, 'callBuffer' | 'transactionBuffer'>;
+interface BinaryCalls<Result = unknown> {
+  callBuffer(command: string, ...args: CallArguments): Promise<Result>;
+  transactionBuffer(commands: readonly Command[]): Promise<Result>;
+}
 
-export function withPlainBytes<Calls extends BinaryCalls>(calls: Calls): Calls {
+export function withPlainBytes<Calls extends BinaryCalls>(
+  calls: Calls,
+): Omit<Calls, keyof BinaryCalls> & BinaryCalls<never> {
   const { callBuffer, transactionBuffer } = calls;
-  const plainCalls: BinaryCalls = {
-    callBuffer: (...words) => callBuffer(...words).then(plain),
+  return {
+    ...calls,
+    callBuffer: (command, ...args) => callBuffer(command, ...args).then(plain),
     transactionBuffer: (commands) => transactionBuffer(commands).then(plain, rethrow),
   };
-  return { ...calls, ...plainCalls };
 }
 
 function plain(reply: unknown): never {

@@ -2,6 +2,7 @@
 
 import { Failure } from '../../common/platform/failure.ts';
 import type { ConnectionHandler, ConnectTo, Network } from '../../common/platform/network.ts';
+import type { InProcessConnection } from '../../host/in-process/connection.ts';
 import type { Stream } from '../embedded/calls.ts';
 
 export function openStream(network: Network, to: ConnectTo): Promise<Stream> {
@@ -24,6 +25,7 @@ export function openStream(network: Network, to: ConnectTo): Promise<Stream> {
         },
         on: (name: string, listener: () => void) => listeners.set(name, listener),
         write: (bytes: Uint8Array) => connection.write(bytes, 0, bytes.length),
+        end: () => (connection as InProcessConnection).halfClose(),
         unref() {},
         destroy: () => connection.destroy(),
       };

@@ -1,7 +1,7 @@
 /** The methods with which a database sends commands, wherever its server runs. */
 import { EventEmitter } from 'node:events';
 import type { Connections } from './connections.ts';
-import type { Argument, Command, Connection, Database } from './index.ts';
+import type { Command, Connection, Database } from './index.ts';
 
 export abstract class Caller extends EventEmitter {
   /** The calls of `open` that `await using` has not ended. */
@@ -14,20 +14,20 @@ export abstract class Caller extends EventEmitter {
 
   abstract close(): Promise<void>;
 
-  call(...words: [unknown, ...Argument[]]): Promise<never> {
-    return this.connections.shared.call(words, false) as Promise<never>;
+  call(...words: unknown[]): Promise<never> {
+    return this.connections.calls.call(words, false) as Promise<never>;
   }
 
-  callBuffer(...words: [unknown, ...Argument[]]): Promise<never> {
-    return this.connections.shared.call(words, true) as Promise<never>;
+  callBuffer(...words: unknown[]): Promise<never> {
+    return this.connections.calls.call(words, true) as Promise<never>;
   }
 
   transaction<Result>(commands: readonly Command[]): Promise<Result> {
-    return this.connections.shared.transaction(commands, false) as Promise<Result>;
+    return this.connections.calls.transaction(commands, false) as Promise<Result>;
   }
 
   transactionBuffer<Result>(commands: readonly Command[]): Promise<Result> {
-    return this.connections.shared.transaction(commands, true) as Promise<Result>;
+    return this.connections.calls.transaction(commands, true) as Promise<Result>;
   }
 
   connection(): Connection {

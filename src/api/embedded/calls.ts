@@ -13,6 +13,8 @@
  *     them, and (1) applies to the whole.
  * (6) On a shared connection, no command changes what another caller's commands do. MULTI and WATCH
  *     are refused, and SELECT and AUTH are accepted only before the first other command.
+ * (7) The caller's stack may overflow in the middle of a call, which must then have no effect. A
+ *     stream of Node could be left with half a write, so it gets the commands in a promise job.
  */
 
 import type { EventEmitter } from 'node:events';
@@ -21,38 +23,28 @@ import { delayMsMax } from '../../common/platform/clock.ts';
 import type { Reply } from '../../common/resp/reply.ts';
 import { ReplyParser } from '../../common/resp/reply-parser.ts';
 import { starlingVersion } from '../../database/engine/version.ts';
-import { clearTimeout, setTimeout } from '../../platforms/node/timers.ts';
+import { clearTimeout, queueMicrotask, setTimeout } from '../../platforms/node/timers.ts';
+import { waitsForKey, waitsForWrites } from './blocking-commands.ts';
 import { callsLibrary } from './messages.ts';
+import type { Line } from './ordered-calls.ts';
+import { ReplyError, rejectWithFrames } from './reply-error.ts';
 import { encode } from './request.ts';
 
 /** A `net.Socket` or an `InProcessSocket`. */
 export interface Stream extends EventEmitter {
   readonly destroyed: boolean;
+  /** See (7). */
+  readonly hasAtomicWrites?: boolean;
   write(data: Uint8Array): boolean;
+  cork?(): void;
+  uncork?(): void;
+  end(): unknown;
   unref(): unknown;
   destroy(): unknown;
 }
 
 /** `failures` counts the connections in a row that were lost before they answered the greeting. */
 export type Connect = (failures: number) => Promise<Stream>;
-
-export class ReplyError extends Error {
-  override readonly name = 'ReplyError';
-  readonly code: string;
-  readonly command: string;
-
-  constructor(message: string, command: unknown) {
-    super(message);
-    this.code = /^[A-Z]+(?= |$)/.exec(message)?.[0] ?? 'ERR';
-    this.command = String(command).toUpperCase();
-  }
-
-  /** A process may have several copies of this class, which share their databases. */
-  static override [Symbol.hasInstance](value: unknown): boolean {
-    const { code, name } = Object(value);
-    return name === 'ReplyError' && typeof code === 'string';
-  }
-}
 
 interface Pending {
   readonly request: Uint8Array;
@@ -63,6 +55,7 @@ interface Pending {
   /** The number of replies before the one that counts: those to MULTI and to queued commands. */
   readonly queued: number;
   readonly isBinary: boolean;
+  readonly mayBlock: boolean;
   resolve: (value: unknown) => void;
   reject: (error: Error) => void;
   next: Pending | undefined;
@@ -81,8 +74,6 @@ const noBytes = new Uint8Array(0);
 const unsupported = /^(?:[ps]?(?:un)?subscribe|monitor|hello|p?sync|replconf|reset|quit)$/i;
 const stateful = /^(?:auth|select|multi|watch|exec|discard|unwatch|client)$/i;
 const special = new RegExp(`${unsupported.source}|${stateful.source}`, 'i');
-/** Matches the encoded request of a command that may wait forever. */
-const blocking = /^\*\d+\s+\$\d+\s+(?:b[lrz]|wait|xread.*\nblock\r)/is;
 
 const refusedConnection = /^(?:ERR max number of clients|DENIED)/;
 const aborted = 'The transaction was aborted by a restart';
@@ -92,21 +83,19 @@ const blockedMsMax = 1000;
 /** It gives up on other commands, which a snapshot can slow, after this long without a reply. */
 const drainMsMax = 10_000;
 
-/** The start of a request that holds its command and options. */
-const headBytes = 65_536;
-
 const dollar = 36;
 const zero = 48;
 
-export class Calls {
+export class Calls implements Line {
   /** True if unrelated callers use the connection; see (6). */
   isShared = false;
+  /** True once a command has relied on the connection's database and user. */
+  isUsed = false;
   readonly #connect: Connect;
   /** The caller's last AUTH and SELECT, unless they have failed, by their names in lower case. */
   readonly #setUp = new Map<string, readonly unknown[]>();
   /** Those that a new connection sends. */
   readonly #confirmed = new Map<string, readonly unknown[]>();
-  #isUsed = false;
   readonly #hold = setTimeout(() => {}, delayMsMax).unref();
   #stream: Stream | undefined;
   #state: 'none' | 'greeting' | 'ready' = 'none';
@@ -116,6 +105,11 @@ export class Calls {
   #failures = 0;
   #first: Pending | undefined;
   #last: Pending | undefined;
+  /** The first command that the stream has not been given. */
+  #unwritten: Pending | undefined;
+  #isWriteDue = false;
+  /** Set from `interrupt` until the stream has closed. */
+  #interrupted: (() => void) | undefined;
   #transaction: 'none' | 'watching' | 'queuing' | 'lost' = 'none';
   #closed: Error | undefined;
   #idle: (() => void) | undefined;
@@ -142,7 +136,7 @@ export class Calls {
   }
 
   call(words: readonly unknown[], isBinary: boolean): Promise<unknown> {
-    return new Promise((resolve, reject) => {
+    return new Promise((resolve) => {
       if (this.#closed !== undefined) throw this.#closed;
       const [name] = words;
       if (typeof name !== 'string')
@@ -155,12 +149,13 @@ export class Calls {
         isInTransaction: this.#isInTransaction,
         queued: 0,
         isBinary,
+        mayBlock: waitsForKey(words) || waitsForWrites(words),
         resolve,
-        reject,
+        reject: (error: Error) => rejectWithFrames(resolve, error),
         next: undefined,
       };
       if (isSpecial) this.#follow(name.toLowerCase(), words, pending);
-      else this.#isUsed = true;
+      else this.isUsed = true;
       this.#send(pending);
     });
   }
@@ -173,21 +168,22 @@ export class Calls {
     const names = checked.map(([name]) => name);
     const request = Buffer.concat(parts);
     const isInTransaction = this.#isInTransaction;
-    this.#isUsed = true;
+    this.isUsed = true;
     const state = this.#transaction;
     if (state === 'queuing') throw new TypeError('transaction cannot be used after MULTI');
     this.#transaction = 'none';
     if (state === 'lost') throw new Error(aborted);
     const queued = parts.length - 1;
-    const replies = await new Promise((resolve, reject) => {
+    const replies = await new Promise((resolve) => {
       this.#send({
         request,
         names,
         isInTransaction,
         queued,
         isBinary,
+        mayBlock: false,
         resolve,
-        reject,
+        reject: (error) => rejectWithFrames(resolve, error),
         next: undefined,
       });
     });
@@ -206,7 +202,7 @@ export class Calls {
     await this.call(['PING'], false).catch((error: ReplyError) => {
       if (error.code !== 'NOPERM' && error.code !== 'LOADING' && error.code !== 'BUSY') throw error;
     });
-    this.#isUsed = false;
+    this.isUsed = false;
   }
 
   /** Opens the connection without waiting for a reply. The next call reports a failure. */
@@ -215,21 +211,36 @@ export class Calls {
     await this.#opening;
   }
 
-  /** While the process exits, sends the commands that wait for the greeting's reply. */
-  flush(): void {
-    if (this.#state === 'greeting') this.#writePending();
+  /** While the process exits, sends all commands at once. `connectNow` may return a new stream. */
+  flush(connectNow?: () => Stream | undefined): void {
+    if (this.#first === undefined) return;
+    const stream = this.#stream === undefined ? connectNow?.() : undefined;
+    if (stream !== undefined) this.#greet(stream);
+    this.#write();
   }
 
   /** Resolves when the calls so far have ended, up to the first blocking command. */
   settled(): Promise<void> {
     let last: Pending | undefined;
-    for (let one = this.#first; one !== undefined && !mayBlock(one); one = one.next) last = one;
-    if (last === undefined) return Promise.resolve();
-    const pending = last;
-    const { reject, resolve } = pending;
+    for (let one = this.#first; one?.mayBlock === false; one = one.next) last = one;
+    return endOf(last);
+  }
+
+  idle(): Promise<void> {
+    return endOf(this.#last);
+  }
+
+  /** The server discards a blocked command when the input ends, but still sends earlier replies. */
+  interrupt(): Promise<void> {
     return new Promise((done) => {
-      pending.resolve = (value) => done(resolve(value));
-      pending.reject = (error) => done(reject(error));
+      if (this.#state === 'ready' && this.#unwritten !== this.#first) {
+        this.#write();
+        this.#interrupted = done;
+        this.#stream?.end();
+        return;
+      }
+      while (this.#first !== undefined) this.#next()?.reject(new Error('The call was aborted'));
+      done();
     });
   }
 
@@ -294,7 +305,7 @@ export class Calls {
     const current = this.#setUp.get(name) ?? this.#confirmed.get(name);
     const usual = name === 'select' ? '0' : undefined;
     const isSame = (current?.slice(1).join('\0') ?? usual) === words.slice(1).join('\0');
-    if (this.isShared && !isSame && (this.#isUsed || this.#setUp.has(name))) {
+    if (this.isShared && !isSame && (this.isUsed || this.#setUp.has(name))) {
       throw new TypeError(
         `${name.toUpperCase()} would affect the other callers of db.call(), which share one ` +
           'connection. Send it before any other command, or use db.connection()',
@@ -312,15 +323,33 @@ export class Calls {
     };
   }
 
+  /** See (7). What may overflow comes before the command joins the list. */
   #send(pending: Pending): void {
-    if (this.#last === undefined) {
-      this.#first = pending;
-      this.#hold.ref();
-    } else this.#last.next = pending;
+    const stream = this.#isWritable && this.#unwritten === undefined ? this.#stream : undefined;
+    const isWritten = stream?.hasAtomicWrites === true;
+    if (isWritten) stream.write(pending.request);
+    else {
+      if (!this.#isWriteDue) queueMicrotask(this.#writeDue);
+      this.#isWriteDue = true;
+      this.#unwritten ??= pending;
+    }
+    if (this.#last === undefined) this.#first = pending;
+    else this.#last.next = pending;
     this.#last = pending;
-    if (this.#state === 'ready') this.#stream?.write(pending.request);
-    else if (this.#state === 'none') this.#open();
+    if (isWritten && this.#first === pending) this.#hold.ref();
   }
+
+  get #isWritable(): boolean {
+    return this.#state === 'ready' && this.#interrupted === undefined;
+  }
+
+  readonly #writeDue = (): void => {
+    this.#isWriteDue = false;
+    if (this.#first === undefined) return;
+    this.#hold.ref();
+    if (this.#state === 'none') this.#open();
+    else if (this.#isWritable) this.#write();
+  };
 
   #open(): void {
     this.#state = 'greeting';
@@ -355,12 +384,25 @@ export class Calls {
     } else if (this.#greeting.length === 0) {
       this.#state = 'ready';
       this.#failures = 0;
-      this.#writePending();
+      this.#write();
     }
   }
 
-  #writePending(): void {
-    for (let one = this.#first; one !== undefined; one = one.next) this.#stream?.write(one.request);
+  #write(): void {
+    const stream = this.#stream;
+    if (stream === undefined || this.#unwritten === undefined) return;
+    stream.cork?.();
+    for (let one: Pending | undefined = this.#unwritten; one !== undefined; one = one.next) {
+      stream.write(one.request);
+    }
+    this.#unwritten = undefined;
+    stream.uncork?.();
+  }
+
+  /** The interrupted commands that have no reply have not run. Later ones were not written. */
+  #endInterruption(): void {
+    while (this.#first !== this.#unwritten) this.#next()?.reject(new Error('The call was aborted'));
+    this.#reopen();
   }
 
   /** Moves to a new connection. None of the pending commands has run. */
@@ -376,6 +418,9 @@ export class Calls {
     this.#stream?.destroy();
     this.#stream = undefined;
     this.#state = 'none';
+    this.#unwritten = this.#first;
+    this.#interrupted?.();
+    this.#interrupted = undefined;
     this.#queued = 0;
     this.#refusal = undefined;
   }
@@ -401,6 +446,7 @@ export class Calls {
     stream.on('close', () => {
       if (this.#stream !== stream) return;
       if (this.#state === 'greeting') this.#reopen();
+      else if (this.#interrupted !== undefined) this.#endInterruption();
       else this.#lose(new Error(`The command may or may not have run: ${why}`));
     });
     stream.on('data', (bytes: Buffer) => {
@@ -415,6 +461,7 @@ export class Calls {
         const reply = parser.next(bytes, at, bytes.length);
         if (reply === undefined) return;
         if (reply.is === 'broken') this.#lose(new Error(`Invalid reply: ${reply.reason}`));
+        else if (reply.is === 'push' && this.#interrupted !== undefined) this.#endInterruption();
         else if (reply.is === 'push') this.#reopen();
         else if (this.#state === 'greeting') this.#greeted(reply);
         else this.#settle(reply);
@@ -443,19 +490,20 @@ export class Calls {
     this.#queued = 0;
     this.#refusal = undefined;
     this.#next();
-    if (refusal !== undefined) pending.reject(refusal);
-    else pending.resolve(value);
+    if (refusal === undefined) pending.resolve(value);
+    else pending.reject(refusal);
   }
 
   #next(): Pending | undefined {
     const pending = this.#first;
     this.#first = pending?.next;
+    if (this.#unwritten === pending) this.#unwritten = this.#first;
     if (this.#first === undefined) this.#rest();
     return pending;
   }
 
   #rest(): void {
-    this.#first = this.#last = undefined;
+    this.#first = this.#last = this.#unwritten = undefined;
     this.#hold.unref();
     this.#idle?.();
   }
@@ -470,8 +518,14 @@ export class Calls {
   }
 }
 
-function mayBlock({ request }: Pending): boolean {
-  return blocking.test(decoder.decode(request.subarray(0, headBytes)));
+/** Resolves when the call has ended, without handling its rejection. */
+function endOf(pending: Pending | undefined): Promise<void> {
+  if (pending === undefined) return Promise.resolve();
+  const { reject, resolve } = pending;
+  return new Promise((done) => {
+    pending.resolve = (value) => done(resolve(value));
+    pending.reject = (error) => done(reject(error));
+  });
 }
 
 function checkedCommands(commands: unknown): readonly (readonly unknown[])[] {

@@ -152,7 +152,7 @@ export class OpenDatabase extends Caller implements Database {
     const { directory } = this;
     const { isMemory, password } = this.#settings;
     await makeCopy(pathOf(destination, 'copy'), async (copy) => {
-      await this.connections.shared.settled();
+      await this.connections.settled();
       const layout = await this.connections.borrow(layoutOf);
       const snapshot = () => snapshotOf(this.#address, password);
       await copyData({ ...layout, directory, isMemory, snapshot }, copy);
@@ -251,7 +251,7 @@ export class OpenDatabase extends Caller implements Database {
 
   /** Events and warnings are no longer delivered, so a failure goes to standard error. */
   #exit(): void {
-    this.connections.flush();
+    this.connections.flush(() => this.#role && this.#newStream());
     this.#streams.flush();
     // A server on this thread could not read in the meantime.
     const isSent = this.#role?.server?.connect !== undefined || this.#streams.unsent.sendNow();
@@ -287,12 +287,17 @@ export class OpenDatabase extends Caller implements Database {
     for (; !signal.aborted && monotonicMs() < deadlineMs; await pause(reconnectMs)) {
       if (this.#directory.isReplaced) throw this.#deletion;
       if (this.#role === undefined) continue;
-      const { server } = this.#role;
-      if (server === undefined) return Object.assign(this.#streams.carried(), { farewell });
-      const stream = server.connect?.() ?? this.#streams.socket();
+      const stream = this.#newStream();
+      if (!this.isOwner) return stream;
       if (await once(stream, 'connect').then(Boolean, () => false)) return stream;
     }
     throw new Error(`No server for ${this.directory} accepts connections`);
+  }
+
+  #newStream(): Stream {
+    const server = this.#role?.server;
+    if (server === undefined) return Object.assign(this.#streams.carried(), { farewell });
+    return server.connect?.() ?? this.#streams.socket();
   }
 
   async #takeRole(): Promise<Role> {

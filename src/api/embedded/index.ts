@@ -14,8 +14,8 @@
  *     except those that it exports whole.
  */
 import type { Bytes, CommandName, Reply, ReplyTo } from '../../common/module-api/replies.ts';
-import { ReplyError as CallError } from './calls.ts';
 import { openDatabase } from './open-databases.ts';
+import { ReplyError as CallError } from './reply-error.ts';
 
 export type * from '../../common/module-api/replies.ts';
 
@@ -101,6 +101,15 @@ export type Argument = string | number | bigint | Uint8Array;
 /** The name of a command, followed by its arguments. */
 export type Command = readonly Argument[];
 
+/** The optional last argument of `call`. */
+export interface CallOptions {
+  /**
+   * Ends the wait of a blocking command, which then rejects with the signal's reason. If the server
+   * has already replied, the call resolves instead, so no element is lost.
+   */
+  readonly signal: AbortSignal | undefined;
+}
+
 /**
  * The signatures of `call` and `callBuffer`. `Text` is the type of bulk strings. The replies to
  * common commands have exact types. For another, state the type: `call<string[]>('SORT', key)`.
@@ -112,8 +121,8 @@ export interface Call<Text> {
   ): Promise<ReplyTo<Name & CommandName, Args, Text>>;
   <Result = Reply<Text>, _ extends readonly Argument[] = []>(
     command: string,
-    ...args: Argument[]
-  ): Promise<Result>;
+    ...args: Argument[] | [...Argument[], CallOptions]
+  ): Promise<NoInfer<Result>>;
 }
 
 /** An error reply of the server. */
@@ -154,15 +163,15 @@ export interface Emitter {
   setMaxListeners(count: number): this;
 }
 
-/** A private connection, for WATCH and blocking commands. Its calls work as the database's do. */
+/** A private connection, as for WATCH. Its calls work as the database's do. */
 export interface Connection {
   call: Call<string>;
   callBuffer: Call<Bytes>;
   /** Returns null, and runs nothing, if a watched key has changed. */
-  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result | null>;
+  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<NoInfer<Result> | null>;
   transactionBuffer<Result = Reply<Uint8Array>[]>(
     commands: readonly Command[],
-  ): Promise<Result | null>;
+  ): Promise<NoInfer<Result> | null>;
   /**
    * Waits for pending calls while the server keeps replying, but only a second for a blocking
    * command. Rejects the calls that still have no reply.
@@ -203,7 +212,7 @@ export interface Database extends Emitter {
   /**
    * Runs a command, as in `call('SET', 'key', 'value')`. An error reply rejects. All calls share
    * one connection, so MULTI, WATCH and a SELECT after the first commands reject. Use `transaction`
-   * or `connection` for these, and `connection` for blocking commands.
+   * or `connection` for these. A command that waits for a key, such as BLPOP, delays no other call.
    */
   call: Call<string>;
   /** Like `call`, but returns bulk strings as Buffers. */
@@ -213,9 +222,11 @@ export interface Database extends Emitter {
    * their replies. An error reply rejects. If the other commands ran, the error has all the
    * `replies`.
    */
-  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result>;
+  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<NoInfer<Result>>;
   /** Like `transaction`, but returns bulk strings as Buffers. */
-  transactionBuffer<Result = Reply<Uint8Array>[]>(commands: readonly Command[]): Promise<Result>;
+  transactionBuffer<Result = Reply<Uint8Array>[]>(
+    commands: readonly Command[],
+  ): Promise<NoInfer<Result>>;
   /** Returns a new connection to the logical database that `call` uses. Close it after use. */
   connection(): Connection;
   /**

@@ -10,7 +10,12 @@ import { Stream } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { delayMsMax } from '../../common/platform/clock.ts';
 import { InProcessSocket } from '../../host/in-process/socket.ts';
-import { clearTimeout, setImmediate, setTimeout } from '../../platforms/node/timers.ts';
+import {
+  clearTimeout,
+  queueMicrotask,
+  setImmediate,
+  setTimeout,
+} from '../../platforms/node/timers.ts';
 
 export class InlineSocket extends InProcessSocket {
   /** While the process exits, a listener that throws would change the exit code. */
@@ -31,8 +36,11 @@ export class InlineSocket extends InProcessSocket {
 
   override write(data: string | Uint8Array, encoding?: unknown, done = encoding): boolean {
     const isEncoded = typeof encoding === 'string' && typeof data === 'string';
-    if (typeof done === 'function') queueMicrotask(() => done());
-    return super.write(isEncoded ? Buffer.from(data, encoding as BufferEncoding) : data);
+    const bytes = isEncoded ? Buffer.from(data, encoding as BufferEncoding) : data;
+    if (typeof done !== 'function') return super.write(bytes);
+    queueMicrotask(() => done());
+    // After the callback, the caller may reuse its buffer.
+    return super.write(typeof bytes === 'string' ? bytes : Buffer.from(bytes));
   }
 
   override end(data?: unknown): this {

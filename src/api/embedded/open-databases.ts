@@ -71,6 +71,7 @@ export async function openDatabase(path: string | URL, options: object): Promise
   const hasOptions = Object.keys(options).length > 0;
   const conflict = `${directory} is already open with other options`;
   if (hasOptions && !isSame) throw new Error(`${conflict}. Close it first, or restart`);
+  refuseChanges(options, { was: known.settings, now: settings }, conflict);
   if (hasOptions && declarationsOf(known.settings.modules) !== declarationsOf(settings.modules)) {
     throw new Error(
       `${conflict}: its modules have other commands, declarations or versions. Give every call ` +
@@ -81,6 +82,26 @@ export async function openDatabase(path: string | URL, options: object): Promise
   const database = await known.opened;
   if (hasOptions) known.database.updateModules(settings.modules);
   return database;
+}
+
+/** The options that are no directives, and their settings. */
+const ownOptions = {
+  inline: 'isInline',
+  keepsProcess: 'keepsProcess',
+  timeoutMs: 'timeoutMs',
+} as const;
+
+/** A call that leaves such an option out accepts the value of the first call. */
+function refuseChanges(
+  options: object,
+  { now, was }: Readonly<Record<'was' | 'now', Settings>>,
+  conflict: string,
+): void {
+  for (const [name, setting] of Object.entries(ownOptions)) {
+    const given: unknown = Reflect.get(options, name);
+    if (given === undefined || given === null || now[setting] === was[setting]) continue;
+    throw new Error(`${conflict}: ${name} is ${was[setting]}. Close it first, or restart`);
+  }
 }
 
 function openServer(url: string, options: object): Promise<Database> {

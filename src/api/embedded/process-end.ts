@@ -4,8 +4,12 @@
  *
  * (1) A signal is handled only while the application has no listener for it. Some libraries end the
  *     process only if their listener is the last one.
+ * (2) The application's `exit` listeners may still write, so the databases close after all of them.
+ *     Node has no later event. `process.exit` continues with `reallyExit`, and an empty event loop
+ *     with promise jobs. Nothing follows an uncaught exception, so a last listener is added before.
  */
 import { constants } from 'node:os';
+import { queueMicrotask } from '../../platforms/node/timers.ts';
 
 export interface EndListener {
   /** True if `exit` must also be called before a signal ends the process. */
@@ -20,6 +24,7 @@ const listeners = new Set<EndListener>();
 const signals = ['SIGTERM', 'SIGINT'] as const;
 /** Marks the signal listener of every copy of this module. */
 const ownMark = Symbol.for('starling.signal-listener');
+let isExiting = false;
 
 function beforeExit(): void {
   for (const listener of listeners) listener.beforeExit();
@@ -27,6 +32,31 @@ function beforeExit(): void {
 
 function exit(): void {
   for (const listener of listeners) listener.exit();
+}
+
+/** See (2). */
+function exitLast(): void {
+  const { reallyExit } = process as { reallyExit?: unknown };
+  const isNode = process.versions.bun === undefined && process.versions.deno === undefined;
+  if (!isNode || typeof reallyExit !== 'function') {
+    exit();
+    return;
+  }
+  isExiting = true;
+  queueMicrotask(exit);
+  Reflect.set(process, 'reallyExit', (...args: unknown[]) => {
+    exit();
+    return Reflect.apply(reallyExit, process, args);
+  });
+}
+
+/** If the application handles the exception, the process continues. */
+function uncaught(): void {
+  if (isExiting) exit();
+  else {
+    process.off('exit', exit).on('exit', exit);
+    queueMicrotask(() => process.off('exit', exit));
+  }
 }
 
 /** Ends the process as the signal would have. */
@@ -69,7 +99,10 @@ function listenerRemoved(event: string | symbol, listener: object): void {
 
 /** Returns a function that removes the listener. */
 export function onProcessEnd(listener: EndListener): () => void {
-  if (listeners.size === 0) process.on('beforeExit', beforeExit).on('exit', exit);
+  if (listeners.size === 0) {
+    process.on('beforeExit', beforeExit).on('uncaughtExceptionMonitor', uncaught);
+    process.prependListener('exit', exitLast);
+  }
   if (listener.needsSignals && !needsSignals())
     process.on('newListener', listenerAdded).on('removeListener', listenerRemoved);
   listeners.add(listener);
@@ -79,6 +112,8 @@ export function onProcessEnd(listener: EndListener): () => void {
     followSignals();
     if (!needsSignals())
       process.off('newListener', listenerAdded).off('removeListener', listenerRemoved);
-    if (listeners.size === 0) process.off('beforeExit', beforeExit).off('exit', exit);
+    if (listeners.size > 0) return;
+    process.off('beforeExit', beforeExit).off('uncaughtExceptionMonitor', uncaught);
+    process.off('exit', exitLast);
   };
 }

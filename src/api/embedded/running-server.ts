@@ -2,11 +2,11 @@
 import type { Worker, WorkerOptions } from 'node:worker_threads';
 import { emptyContext, keepContext } from '../../host/in-process/contexts.ts';
 import { InProcessNetwork } from '../../host/in-process/network.ts';
-import { RunQueue } from '../../host/in-process/run-queue.ts';
+import { turnQueue } from '../../host/in-process/turn-queue.ts';
 import { attemptVoid } from '../../platforms/node/failures.ts';
 import { held } from '../../platforms/node/held.ts';
 import { threadOptions } from '../../platforms/node/thread-options.ts';
-import { backgroundTimer, setImmediate } from '../../platforms/node/timers.ts';
+import { backgroundTimer, queueMicrotask } from '../../platforms/node/timers.ts';
 import { InlineSocket } from './inline-socket.ts';
 import {
   carriedPath,
@@ -39,8 +39,6 @@ type Receive = (message: FromServer) => void;
 
 /** Longer than the limits that the server applies to its backup. */
 const exitMsMax = 40_000;
-/** How long inline commands can follow each other before timers and I/O get a turn. */
-const turnUsMax = 3000;
 
 export async function runOnThread(start: ServerStart, receive: Receive): Promise<RunningServer> {
   if (process.permission?.has('worker') === false) {
@@ -78,13 +76,8 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
   const { program, saveCache, startThreadNow } = await loadProgram();
   const enter = emptyContext();
   let server!: InstanceType<typeof program.EmbeddedServer>;
-  let turnEndUs = 0;
-  const nextIteration = (run: () => void): void => {
-    turnEndUs = server.monotonicUs() + turnUsMax;
-    setImmediate(run);
-  };
-  const queue = new RunQueue(nextIteration, () => server.latestUs > turnEndUs, enter);
-  const network = new InProcessNetwork(queue.soon, enter);
+  const queue = turnQueue(() => server, enter);
+  const network = new InProcessNetwork(queue.soon);
   const path = start.address;
   let end: (why: string | undefined) => void = () => {};
   const exited = new Promise<string | undefined>((resolve) => {
@@ -99,7 +92,7 @@ export async function runInline(start: ServerStart, receive: Receive): Promise<R
   void exited.then(saveCache);
   return {
     exited,
-    close: () => enter(() => server.close(false)),
+    close: () => enter(() => queueMicrotask(() => server.close(false))),
     closeNow() {
       InlineSocket.isMuted = true;
       const why = server.closeNow();

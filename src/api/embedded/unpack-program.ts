@@ -12,7 +12,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { Script } from 'node:vm';
 import { MessageChannel } from 'node:worker_threads';
-import { deflateRawSync, inflateRaw } from 'node:zlib';
+import { deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib';
 import { UserCache } from '../../platforms/node/user-cache.ts';
 import type { LoadedProgram } from './program-code.ts';
 
@@ -64,7 +64,9 @@ export async function unpack(packed: Packed, require: (id: string) => unknown) {
   } satisfies Partial<LoadedProgram>;
 }
 
-function inflated(bytes: Buffer): Promise<Buffer> {
+async function inflated(bytes: Buffer): Promise<Buffer> {
+  // A stream waits for `process.nextTick`, which a test's fake timers may hold back.
+  if ('clock' in process.nextTick) return inflateRawSync(bytes, { chunkSize: inflatedBytesMax });
   return new Promise((resolve, reject) => {
     inflateRaw(bytes, { chunkSize: inflatedBytesMax }, (error, result) => {
       if (error) reject(error);

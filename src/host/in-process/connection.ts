@@ -83,10 +83,6 @@ export class InProcessConnection implements Connection {
 
   setKeepAlive(): void {}
 
-  get hasInput(): boolean {
-    return this.#inboxEnd > 0;
-  }
-
   /** Passes the waiting data to the handler at once. It must not be called from that handler. */
   deliver(): void {
     if (this.#inboxEnd > 0 && !this.#isPaused) this.#receive();
@@ -164,8 +160,9 @@ export class InProcessConnection implements Connection {
 
   #wake(): void {
     if (this.#isDue || this.#isClosed) return;
-    this.#isDue = true;
+    // `resume` runs on the application's stack, where this call may overflow.
     this.#soon(this.#step);
+    this.#isDue = true;
   }
 
   /** Delivers one event. The next step is scheduled first, because the handler may throw. */

@@ -8,6 +8,8 @@
  * (2) All callbacks run through `soon`. With a `RunQueue`, no iteration of the event loop is
  *     needed. The server's `Clock.soon` should then be the same function.
  * (3) There is nothing to encrypt, so TLS settings are ignored.
+ * (4) What a client does to its connection is only noted, and takes effect through `soon`. No code
+ *     of the server or the transport therefore runs on the application's stack, which may overflow.
  */
 import { type Done, Failure, failure } from '../../common/platform/failure.ts';
 import type {
@@ -27,18 +29,22 @@ const ephemeralPortMin = 32_768;
 const portMax = 65_535;
 
 type Accept = (connection: Connection) => void;
+type Data = string | Uint8Array;
+/** Writes `data` to a client's connection, or ends it. */
+export type ClientAction = (connection: InProcessConnection, data: Data) => void;
 
 export class InProcessNetwork implements Network {
   readonly soon: Soon;
   /** Keyed by port or by path. */
   readonly #listeners = new Map<number | string, Accept>();
-  readonly #enter: Soon;
   #lastPort = portMax;
-  #lastWriter: InProcessConnection | undefined;
+  /** Each action in [head, end) has three entries: itself, its connection and its data. */
+  readonly #actions: unknown[] = [];
+  #head = 0;
+  #end = 0;
+  #isDue = false;
 
-  /** `enter` calls a function at once, in the server's context. */
-  constructor(soon: Soon, enter: Soon = (run) => run()) {
-    this.#enter = enter;
+  constructor(soon: Soon) {
     this.soon = soon;
   }
 
@@ -84,15 +90,44 @@ export class InProcessNetwork implements Network {
   }
 
   /**
-   * A client calls this before it writes, so that the requests of different clients reach the
-   * server in the order in which they were written. Without an argument, it delivers them all.
+   * Performs a client's action soon; see (4). The requests of different clients reach the server in
+   * the order of these calls. If the stack overflows, the call has had no effect.
    */
-  deliverWrites(nextWriter?: InProcessConnection): void {
-    const last = this.#lastWriter;
-    if (last === nextWriter) return;
-    this.#lastWriter = nextWriter;
-    if (last?.peer.hasInput === true) this.#enter(() => last.peer.deliver());
+  inOrder(action: ClientAction, connection: InProcessConnection, data: Data): void {
+    if (!this.#isDue) {
+      this.soon(this.#deliverDue);
+      this.#isDue = true;
+    }
+    const actions = this.#actions;
+    actions[this.#end++] = action;
+    actions[this.#end++] = connection;
+    actions[this.#end++] = data;
   }
+
+  /** Performs the waiting actions at once. It must not be called during an event of the server. */
+  deliverWrites(): void {
+    const actions = this.#actions;
+    while (this.#head < this.#end) {
+      const at = this.#head;
+      const connection = actions[at + 1] as InProcessConnection;
+      const data = actions[at + 2] as Data;
+      actions[at + 1] = actions[at + 2] = undefined;
+      this.#head += 3;
+      if (this.#head === this.#end) this.#head = this.#end = 0;
+      (actions[at] as ClientAction)(connection, data);
+      if (actions[this.#head + 1] !== connection) connection.peer.deliver();
+    }
+  }
+
+  readonly #deliverDue = (): void => {
+    try {
+      this.deliverWrites();
+    } finally {
+      // A handler may have thrown.
+      this.#isDue = this.#head < this.#end;
+      if (this.#isDue) this.soon(this.#deliverDue);
+    }
+  };
 
   /** Returns a port that has no listener and was not returned recently. */
   freePort(): number {

@@ -6,6 +6,7 @@
  * (2) The event loop is never starved. After `roundsMax` rounds in one iteration, or when its time
  *     is up, the queue waits for the next iteration, so a loop that awaits replies can be ended by
  *     a timer or by I/O.
+ * (3) The caller's stack may overflow in `soon`, which then has not queued the callback.
  */
 
 type Call = () => void;
@@ -15,6 +16,8 @@ const roundsMax = 4096;
 const resolved = Promise.resolve();
 
 export class RunQueue {
+  /** True while a callback runs. */
+  isRunning = false;
   readonly #nextIteration: (run: Call) => void;
   readonly #isTimeUp: (round: number) => boolean;
   readonly #enter: (run: Call) => void;
@@ -42,8 +45,8 @@ export class RunQueue {
   }
 
   readonly soon = (run: Call): void => {
+    if (!this.#isDue) this.#drainSoon();
     this.#calls[this.#end++] = run;
-    if (!this.#isDue) this.#enter(this.#drainSoon);
   };
 
   /**
@@ -61,10 +64,12 @@ export class RunQueue {
     this.#drainDue();
   }
 
-  readonly #drainSoon = (): void => {
+  #drainSoon(): void {
+    void resolved.then(this.#drainInContext);
     this.#isDue = true;
-    void resolved.then(this.#drainDue);
-  };
+  }
+
+  readonly #drainInContext = (): void => this.#enter(this.#drainDue);
 
   readonly #drainDue = (): void => {
     if (this.#rounds === 0) this.#nextIteration(this.#iterationEnded);
@@ -87,6 +92,16 @@ export class RunQueue {
   };
 
   #runRound(): void {
+    const wasRunning = this.isRunning;
+    this.isRunning = true;
+    try {
+      this.#runCalls();
+    } finally {
+      this.isRunning = wasRunning;
+    }
+  }
+
+  #runCalls(): void {
     const calls = this.#calls;
     // A callback may call `drain`, which empties the queue.
     for (let left = this.#end - this.#head; left > 0 && this.#head < this.#end; left--) {

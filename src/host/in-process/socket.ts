@@ -8,6 +8,7 @@
  * (2) It does not keep the process alive.
  * (3) The timeout has a timer only while the socket is connected and has a listener for it.
  *     Connecting takes no time, and node-redis never clears its connection timeout.
+ * (4) A write that throws, because the caller's stack has overflowed, has sent nothing.
  */
 import { Buffer } from 'node:buffer';
 import { EventEmitter } from 'node:events';
@@ -24,7 +25,7 @@ const scratchTextMax = scratchBytes / 3;
 /** Short strings are encoded here. All sockets share it, because a write copies the bytes. */
 let scratch = Buffer.allocUnsafeSlow(scratchBytes);
 
-export type SocketNetwork = Pick<InProcessNetwork, 'connect' | 'deliverWrites' | 'soon'>;
+export type SocketNetwork = Pick<InProcessNetwork, 'connect' | 'inOrder' | 'soon'>;
 
 export interface SocketOptions {
   /** The socket begins to connect when this promise resolves. */
@@ -36,6 +37,8 @@ export interface SocketOptions {
 }
 
 export class InProcessSocket extends EventEmitter {
+  /** See (4). */
+  readonly hasAtomicWrites = true;
   connecting = true;
   destroyed = false;
   readable = true;
@@ -63,6 +66,7 @@ export class InProcessSocket extends EventEmitter {
     this.remotePort = 'port' in to ? to.port : undefined;
     const handler = {
       received: (bytes: Uint8Array, end: number): void => {
+        if (this.destroyed) return;
         if (this.#timeoutMs > 0) this.#restartTimer(false);
         this.emit('data', end === bytes.length ? bytes : bytes.subarray(0, end));
       },
@@ -91,7 +95,7 @@ export class InProcessSocket extends EventEmitter {
     }
     this.connecting = false;
     this.localPort = result.local.kind === 'tcp' ? result.local.port : undefined;
-    for (const data of this.#early.splice(0)) this.#send(result, data);
+    for (const data of this.#early.splice(0)) send(result, data);
     if (!this.writable) result.halfClose();
     this.emit('connect');
     if (this.#timer === undefined) this.#restartTimer(false);
@@ -111,26 +115,16 @@ export class InProcessSocket extends EventEmitter {
       this.#early.push(data);
       return true;
     }
-    this.#network.deliverWrites(this.#connection);
     this.#jobRequests?.note(data);
-    this.#send(this.#connection, data);
     if (this.#timeoutMs > 0) this.#restartTimer(true);
+    this.#network.inOrder(send, this.#connection, data);
     return true;
-  }
-
-  #send(connection: InProcessConnection, data: string | Uint8Array): void {
-    if (typeof data !== 'string') connection.write(data, 0, data.length);
-    else if (data.length > scratchTextMax || connection.pendingBytes > 0) {
-      this.#send(connection, Buffer.from(data));
-    } else if (!connection.write(scratch, 0, scratch.write(data))) {
-      scratch = Buffer.allocUnsafeSlow(scratchBytes);
-    }
   }
 
   /** Sends nothing more. The replies to earlier requests still arrive. */
   end(): this {
     this.writable = false;
-    this.#connection?.halfClose();
+    if (this.#connection !== undefined) this.#network.inOrder(halfClose, this.#connection, '');
     return this;
   }
 
@@ -140,7 +134,7 @@ export class InProcessSocket extends EventEmitter {
     this.connecting = this.readable = this.writable = false;
     this.#timer?.cancel();
     this.#attempt?.cancel();
-    this.#connection?.destroy();
+    if (this.#connection !== undefined) this.#network.inOrder(destroy, this.#connection, '');
     if (error !== undefined) this.#network.soon(() => this.emit('error', error));
     this.#network.soon(() => this.emit('close', error !== undefined));
     return this;
@@ -195,6 +189,23 @@ export class InProcessSocket extends EventEmitter {
   unref(): this {
     return this;
   }
+}
+
+function send(connection: InProcessConnection, data: string | Uint8Array): void {
+  if (typeof data !== 'string') connection.write(data, 0, data.length);
+  else if (data.length > scratchTextMax || connection.pendingBytes > 0) {
+    send(connection, Buffer.from(data));
+  } else if (!connection.write(scratch, 0, scratch.write(data))) {
+    scratch = Buffer.allocUnsafeSlow(scratchBytes);
+  }
+}
+
+function halfClose(connection: InProcessConnection): void {
+  connection.halfClose();
+}
+
+function destroy(connection: InProcessConnection): void {
+  connection.destroy();
 }
 
 function systemError(syscall: string, code: string, detail: string): Error {

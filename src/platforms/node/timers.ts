@@ -4,19 +4,40 @@
  *
  * (1) `Date` may already be fake, as with Jest's `fakeTimers.enableGlobally`, which applies before
  *     any module loads. In that case the real `Date` is taken from a new VM context.
+ * (2) The timers may already be replaced too, because a server's code is loaded on first use. Sinon
+ *     keeps the originals. `node:test` does not, so others are made from parts that it leaves
+ *     alone.
  */
 import { performance } from 'node:perf_hooks';
 import * as timers from 'node:timers';
+import { scheduler } from 'node:timers/promises';
 import { runInNewContext } from 'node:vm';
 import { delayMsMax, type Timer } from '../../common/platform/clock.ts';
 
+/** `node:test` installs bound methods of its class. */
+const real = /^bound #/.test(
+  timers.setTimeout.name + timers.setImmediate.name + timers.setInterval.name,
+)
+  ? unmocked()
+  : timers;
+
 // These are copied to constants, because bundled code would look up an import on every call.
-export const setTimeout = original(timers.setTimeout, '_setTimeout');
-export const clearTimeout = original(timers.clearTimeout, '_clearTimeout');
-export const setInterval = original(timers.setInterval, '_setInterval');
-export const clearInterval = original(timers.clearInterval, '_clearInterval');
-export const setImmediate = original(timers.setImmediate, '_setImmediate');
+export const setTimeout = original(real.setTimeout, '_setTimeout');
+export const clearTimeout = original(real.clearTimeout, '_clearTimeout');
+export const setInterval = original(real.setInterval, '_setInterval');
+export const clearInterval = original(real.clearInterval, '_clearInterval');
+export const setImmediate = original(real.setImmediate, '_setImmediate');
 const nextTick = original(process.nextTick, '_nextTick');
+
+/** Jest replaces the global function. An exception becomes an unhandled rejection. */
+export function queueMicrotask(run: () => void): void {
+  void Promise.resolve().then(run);
+}
+
+/** Resolves in a new iteration of the event loop. Next.js makes `setImmediate` run before that. */
+export function nextIteration(): Promise<void> {
+  return scheduler?.yield?.() ?? new Promise((resolve) => setImmediate(resolve));
+}
 
 /** Resolves when no other promise job is left, and before any timer or I/O. */
 export async function afterPromiseJobs(): Promise<void> {
@@ -67,4 +88,25 @@ export function isNative(f: () => number): boolean {
 /** Sinon's fake timers, which Vitest uses, may be installed already. They keep the originals. */
 function original<Found extends object>(found: Found, keptAs: string): Found {
   return (found as { clock?: Record<string, Found> }).clock?.[keptAs] ?? found;
+}
+
+/** See (2). The idle timer of a socket is a real one, and leads to the class of all timers. */
+function unmocked(): typeof timers {
+  const socket = new (process.getBuiltinModule('node:net').Socket)().setTimeout(delayMsMax);
+  const values = Object.getOwnPropertySymbols(socket).map((key) => Reflect.get(socket, key));
+  const Timeout = values.find((value) => value?.constructor?.name === 'Timeout').constructor;
+  socket.setTimeout(0);
+  const starter =
+    (repeats: boolean) =>
+    (run: () => void, delayMs: number, ...args: unknown[]) =>
+      new Timeout(run, delayMs, args, repeats, true).refresh();
+  const clear = (timer?: NodeJS.Timeout): void => void timer?.close();
+  return {
+    setTimeout: starter(false),
+    setInterval: starter(true),
+    clearTimeout: clear,
+    clearInterval: clear,
+    setImmediate: (run: (...args: unknown[]) => void, ...args: unknown[]) =>
+      void nextIteration().then(() => run(...args)),
+  } as unknown as typeof timers;
 }

@@ -10,6 +10,7 @@ import type { Web, WebAnswer, WebRequest } from '../../common/platform/web.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { connectDefaults } from './network/addresses.ts';
 import { proxyFor } from './proxies.ts';
+import { setImmediate } from './timers.ts';
 
 const answerBytesMax = 64 * 1024 * 1024;
 /** The timeout when no data moves in either direction. */

@@ -75,6 +75,12 @@ test('opening twice gives the same database, also from another copy of the modul
   const [db] = all;
   assert.equal(new Set([...all, await open(directory)]).size, 1);
   await assert.rejects(open(directory, { appendfsync: 'no' }), /already open with other options/);
+  for (const other of [{ inline: true }, { timeoutMs: 5 }]) {
+    await assert.rejects(
+      open(directory, { ...options, ...other }),
+      /options: (inline|timeoutMs) is/,
+    );
+  }
   const closing = Promise.all([db.close(), db.close()]);
   await using(t, [directory], async (_, next) => assert.ok(next !== db && next.isOwner));
   await closing;

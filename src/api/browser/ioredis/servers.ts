@@ -119,7 +119,7 @@ class PageServer {
   /** See (2). */
   readonly #network: SocketNetwork = {
     soon: (run) => void Promise.resolve().then(run),
-    deliverWrites: (writer) => this.#inner?.deliverWrites(writer),
+    inOrder: (action, connection, data) => this.#inner?.inOrder(action, connection, data),
     connect: (to, handler, done) => {
       const refuse = (): void => done(failure('ECONNREFUSED'));
       // A `Failure` of the server's bundle is no instance of this bundle's class.

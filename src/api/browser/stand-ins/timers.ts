@@ -25,6 +25,10 @@ export function setImmediate(run: () => void): void {
   nextTask(run);
 }
 
+export function queueMicrotask(run: () => void): void {
+  void Promise.resolve().then(run);
+}
+
 export function afterPromiseJobs(): Promise<void> {
   return yieldToBrowser();
 }

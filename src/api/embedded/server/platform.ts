@@ -6,6 +6,7 @@
  *     thread, `Resources` does the same.
  */
 
+import { assert } from '../../../common/base/assert.ts';
 import { byteText, unicodeText } from '../../../common/base/byte-text.ts';
 import { type Done, Failure } from '../../../common/platform/failure.ts';
 import type { Connection, Listening, Network } from '../../../common/platform/network.ts';
@@ -90,6 +91,7 @@ export class EmbeddedPlatform {
     const { handler } = link;
     link.handler = {
       received: (bytes, end) => {
+        assert(this.#queue?.isRunning === true, "the server runs on a client's stack");
         this.#isDirect = true;
         handler.received(bytes, end);
         this.#isDirect = false;

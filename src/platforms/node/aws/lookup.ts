@@ -9,6 +9,7 @@ import type { BucketAccess, BucketQuery } from '../../../common/platform/web.ts'
 import { attempt } from '../failures.ts';
 import { startAwsThread } from '../job-code.ts';
 import { threadOptions } from '../thread-options.ts';
+import { clearTimeout, setImmediate, setTimeout } from '../timers.ts';
 
 const lookupMsMax = 120_000;
 const messageLengthMax = 500;

@@ -44,10 +44,7 @@ export function isAbandonedNow(address: string): boolean {
     const url = new URL(`data:text/javascript,${encodeURIComponent(probeProgram)}`);
     const workerData = { address, abandonedCodes, verdict, verdicts };
     // Next.js takes the argument of `new Worker` for a file, and would trace the whole package.
-    const worker: Worker = Reflect.construct(Worker, [
-      url,
-      { workerData, ...threadOptions() },
-    ]);
+    const worker: Worker = Reflect.construct(Worker, [url, { workerData, ...threadOptions() }]);
     worker.on('error', () => {}).unref();
     Atomics.wait(verdict, 0, verdicts.none, threadTimeoutMs);
   });

@@ -197,6 +197,8 @@ class NodeNetwork implements Network {
     }
     attemptVoid(() => unlinkSync(file));
     withMode(at.mode, () => server.listen({ path: file, backlog: queueOf(at), exclusive }));
+    // Node emits the event through `process.nextTick`, which a test's fake timers may hold back.
+    if (server.listening) this.#turn.soon(() => server.emit('listening'));
   }
 
   /**
