@@ -10,6 +10,7 @@
  *   main.js, module.js           the main script and the API for bundlers that emit ES modules
  *   lab.js, lab.cjs              `starling/lab`: the simulator, which depends on main.cjs
  *   embedded*                    `starling/embedded` (`bundle/embedded.ts`)
+ *   register.cjs                 `starling/register` (`bundle/register.ts`)
  *   browser*                     `starling/browser` (`bundle/browser.ts`)
  *   module-api.*                 `starling/module`, which needs none of the other files
  *   ioredis*, iovalkey*, redis*  the drop-in clients (`bundle/drop-in.ts`)
@@ -50,6 +51,7 @@ import { nodeCheck, withNodeCheck } from './bundle/node-check.ts';
 import { noticesFile, thirdPartyNotices } from './bundle/notices.ts';
 import { presetFiles } from './bundle/presets.ts';
 import { plainPrivateNames } from './bundle/private-names.ts';
+import { registerFiles } from './bundle/register.ts';
 import { threadPrograms } from './bundle/threads.ts';
 import { filesMatching, root } from './project.ts';
 import { sourceCommit } from './source-commit.ts';
@@ -138,9 +140,10 @@ async function bundle(): Promise<void> {
     consoleScriptOf(root),
   ]);
   const plugins = [threads];
-  const [browser, embedded, main, ...programs] = await Promise.all([
+  const [browser, embedded, register, main, ...programs] = await Promise.all([
     browserFiles(sources, common),
     embeddedFiles({ sources, options: common, plugins, consoleScript }),
+    registerFiles(sources, common),
     mainScript([
       ...plugins,
       labBundle.exports(),
@@ -170,7 +173,7 @@ async function bundle(): Promise<void> {
     textFile('lab.js', "export { lab } from './lab.cjs';\n"),
     textFile('lab.d.ts', labTypes.replace('../index.ts', './index.js')),
     textFile('lab.d.cts', labTypes.replace('../index.ts', './index.cjs')),
-    ...Object.entries({ ...presetFiles, ...dropInFiles, ...embedded, ...browser }).map(
+    ...Object.entries({ ...presetFiles, ...dropInFiles, ...embedded, ...register, ...browser }).map(
       ([name, text]) => textFile(name, text),
     ),
     ...(await moduleApiFiles()),

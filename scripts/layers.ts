@@ -51,7 +51,7 @@ export const layers: readonly Layer[] = [
   { layer: 2, directories: ['tools/doctor/rules'], pure: false },
   { layer: 3, directories: ['apps/console'], pure: false },
   { layer: 15, directories: ['api/testkit', 'api/embedded'], pure: false },
-  { layer: 16, directories: ['apps/programs', 'api/browser'], pure: false },
+  { layer: 16, directories: ['apps/programs', 'api/browser', 'api/register'], pure: false },
   { layer: 17, directories: ['apps/bin', 'apps/playground'], pure: false },
 ];
 

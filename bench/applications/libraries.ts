@@ -26,8 +26,8 @@ import { zipf } from '../harness/mixes.ts';
 type RedlockExports = typeof import('./node_modules/redlock/dist/index.d.ts');
 const { default: Redlock }: RedlockExports = createRequire(import.meta.url)('redlock');
 
-/** A port of this machine, or the path of an embedded database's socket. */
-export type Address = number | string;
+/** A port of this machine, the path of an embedded database's socket, or a `redis://` URL. */
+export type Address = number | string | URL;
 
 export interface Library {
   readonly title: string;
@@ -69,6 +69,7 @@ const payload = { user: 42, subject: 'Your order has shipped', text: 'x'.repeat(
 const page = '<p>Some text of a page.</p>'.repeat(75);
 
 export function socketOf(at: Address): { host?: string; port?: number; path?: string } {
+  if (at instanceof URL) return { host: at.hostname, port: Number(at.port) };
   return typeof at === 'number' ? { host: '127.0.0.1', port: at } : { path: at };
 }
 

@@ -68,7 +68,7 @@ export function renameImports(text: string, name: string): string {
   return text
     .replace(/(?<=(?:from |import |import\(|require\()['"])starling(?=['"])/g, name)
     .replace(
-      /(?<=['"` ])starling(?=\/(?:lab|vitest|jest|ioredis|iovalkey|redis|intercept|embedded)\b)/g,
+      /(?<=['"` ])starling(?=\/(?:lab|vitest|jest|ioredis|iovalkey|redis|intercept|embedded|register)\b)/g,
       name,
     );
 }

@@ -1,7 +1,9 @@
 /**
  * The process of one application, which `main.ts` starts and sends requests to.
  *
- *   application.js WORKLOAD PORT | DIRECTORY
+ *   application.js WORKLOAD [PORT | DIRECTORY]
+ *
+ * Without either, it connects to REDIS_URL.
  */
 import { writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';
@@ -54,7 +56,10 @@ async function start(): Promise<Clients['run']> {
       for (let i = 0; i < count; i++) await db.call('GET', keys[i % keys.length]);
     };
   }
-  const at = Number(where) || (await openInline()).ioredis.path;
+  const at =
+    where === undefined
+      ? new URL(String(process.env.REDIS_URL))
+      : Number(where) || (await openInline()).ioredis.path;
   return (await (workloads[name] ?? libraries[name]).open(at)).run;
 }
 

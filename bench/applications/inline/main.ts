@@ -4,7 +4,7 @@
  * write an AOF with `appendfsync everysec`.
  *
  *   node bench/applications/inline/main.ts [ROW...] [--only SETUP] [--quick] [--cpu]
- *     [--profiles DIRECTORY]
+ *     [--flag] [--profiles DIRECTORY]
  *
  * A row is a key of `workloads` or `libraries`, or `call`: GET with `db.call`, beside lmdb. The
  * setups are `one` and `two`, which give all processes one core or two, and `workers`, in which
@@ -12,6 +12,8 @@
  *
  *   --quick      fewer and shorter rounds, which take less than three minutes together
  *   --cpu        CPU time instead of elapsed time, for a machine that has other work
+ *   --flag       the application gets its database from `--import starling/register`. It has
+ *                `inline` unless STARLING_OPTIONS is set, as to `{}`
  *   --profiles   saves the CPU profiles from which the floors are computed
  *
  * (1) Each row gets new processes, so its first round includes compiling their code.
@@ -53,6 +55,7 @@ const sharedRows = ['ioredis', 'limiter', 'page'];
 const { positionals, values: options } = parseArgs({
   options: {
     cpu: { type: 'boolean' },
+    flag: { type: 'boolean' },
     only: { type: 'string' },
     profiles: { type: 'string' },
     quick: { type: 'boolean' },
@@ -66,15 +69,27 @@ const rounds = sized(options.quick ? 3 : 9, 1);
 class Deployment {
   readonly #children: ChildProcess[] = [];
   readonly #pids: number[] = [];
+  #flags: readonly string[] = [];
+  #environment = process.env;
 
   constructor(server?: Server) {
     if (server !== undefined) this.#pids.push(server.pid);
   }
 
+  /** Starts an application that connects to REDIS_URL, as it would to a server. */
+  startWithFlag(setup: Setup, row: string, directory: string): Promise<this> {
+    this.#flags = ['--import', import.meta.resolve('../../../dist/package/register.cjs')];
+    const defaults = { STARLING_OPTIONS: '{"inline":true}' };
+    const noServer = { REDIS_URL: '', REDIS_HOST: '' };
+    this.#environment = { ...defaults, ...process.env, ...noServer, STARLING_DIR: directory };
+    return this.start(setup, row);
+  }
+
   async start({ cores, processes }: Setup, ...args: readonly string[]): Promise<this> {
     const program = join(import.meta.dirname, 'application.ts');
     while (this.#children.length < processes) {
-      const child = spawn(process.execPath, [program, ...args], {
+      const child = spawn(process.execPath, [...this.#flags, program, ...args], {
+        env: this.#environment,
         stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
       });
       child.on('exit', (code) => assert(child.killed, `an application has exited with ${code}`));
@@ -116,7 +131,9 @@ async function measure(row: string, setup: Setup, operations: number): Promise<S
   const peer = redis === undefined ? ['lmdb', join(directory, 'lmdb')] : [row, String(redis.port)];
   const sides = {
     redis: await new Deployment(redis).start(setup, ...peer),
-    starling: await new Deployment().start(setup, row, join(directory, 'data')),
+    starling: await (options.flag
+      ? new Deployment().startWithFlag(setup, row, join(directory, 'data'))
+      : new Deployment().start(setup, row, join(directory, 'data'))),
   };
   const run = (count: number) =>
     inPairs(count, async (side) => (await sides[side].run({ operations })).us);
@@ -125,7 +142,7 @@ async function measure(row: string, setup: Setup, operations: number): Promise<S
   const later = await run(rounds);
   const samples: Samples = new Map([[setup.title, later]]);
   if (setup === setups.one && redis !== undefined) samples.set('one core, first round', first);
-  if (setup === setups.one) {
+  if (setup === setups.one && !options.flag) {
     const profilePath = options.profiles ? join(options.profiles, `${row}.cpuprofile`) : '';
     const { floorShare } = await sides.starling.run({ operations: 2 * operations, profilePath });
     const floors = later.map((pair) => ({ ...pair, starling: pair.starling * floorShare }));
@@ -141,7 +158,8 @@ function reportAll(title: string, samples: Samples, peer = 'Redis'): void {
   for (const [kind, pairs] of samples) {
     const own = pairs.map(({ starling }) => starling);
     const peers = { [peer]: pairs.map(({ redis }) => redis) };
-    report({ name: `${title}, ${kind}`, unit: 'µs', better: 'lower', own, peers });
+    const name = `${title}, ${kind}${options.flag ? ', with the flag' : ''}`;
+    report({ name, unit: 'µs', better: 'lower', own, peers });
   }
 }
 
@@ -180,7 +198,7 @@ for (const setup of options.only ? [setups[options.only]] : Object.values(setups
     reportAll(title, results[results.length - 1]);
   }
   if (results.length > 1) reportAll('Geometric mean', geometricMean(results));
-  if (setup === setups.one && rows.includes('call')) {
+  if (setup === setups.one && rows.includes('call') && !options.flag) {
     reportAll('GET with `db.call`', await measure('call', setup, sized(100_000, 20)), 'lmdb');
   }
 }
