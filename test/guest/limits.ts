@@ -52,6 +52,8 @@ export async function memory(guest: Guest): Promise<void> {
 
 const sizedMaxmemory = 300 * 1024 * 1024;
 const workloadMinutesMax = 60;
+/** For writing as much as the container's memory. */
+const offerMinutesMax = 20;
 
 /** Workloads of `bench/peak-memory-rule.ts` complete in a cgroup that follows the sizing rule. */
 export async function sizing(guest: Guest, names: readonly string[]): Promise<void> {
@@ -79,15 +81,19 @@ export async function sizing(guest: Guest, names: readonly string[]): Promise<vo
 }
 
 /** `application.ts` survives in a small cgroup, with and without the `cache` option. */
-export async function embedded(guest: Guest, seconds: number): Promise<void> {
+export async function embedded(
+  guest: Guest,
+  { seconds, times }: { readonly seconds: string; readonly times: string },
+): Promise<void> {
+  const pollsMax = Number(seconds) / 10 + 6 * offerMinutesMax * Number(times);
   const state = 'systemctl show -P SubState application';
   for (const mode of ['--cache', '--cache --inline', '', '--inline']) {
-    for (const step of [`--seconds ${seconds}`, '--reopen']) {
+    for (const step of [`--seconds ${seconds} --times ${times}`, '--reopen']) {
       await guest.run(`
         systemd-run -q --unit=application --remain-after-exit \\
           -p MemoryMax=256M -p MemorySwapMax=0 \\
           /payload/node /payload/application.mjs /var/lib/application ${mode} ${step}`);
-      for (let polls = 0; polls < seconds / 10 + 6 * workloadMinutesMax; polls++) {
+      for (let polls = 0; polls < pollsMax; polls++) {
         if (!(await guest.run(`sleep 10; ${state}`)).includes('running')) break;
       }
       const report = await guest.run(`

@@ -7,6 +7,7 @@
  *     --deb FILE          check this package instead of building one
  *     --workloads LIST    names or seeds of `bench/peak-memory-rule.ts`, for the scenario `sizing`
  *     --seconds N         the least duration of each run of the scenario `embedded`; 600
+ *     --times N           how many times its container's memory the cache is offered; 10
  *     --verbose           print the scripts and their output
  *     --shell             afterwards, run each line of standard input as root in the guest
  */
@@ -25,7 +26,7 @@ import { packageLifecycle } from './package.ts';
 import { powerCuts } from './power-cuts.ts';
 import { ownUnit, takeover } from './units.ts';
 
-type Options = { readonly workloads: string; readonly seconds: string };
+type Options = Readonly<Record<'workloads' | 'seconds' | 'times', string>>;
 type Scenario = (guest: Guest, options: Options) => Promise<void>;
 
 const scenarios: Readonly<Record<string, Scenario>> = {
@@ -37,11 +38,11 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   memory,
   swap,
   sizing: (guest, { workloads }) => sizing(guest, workloads.split(',')),
-  embedded: (guest, { seconds }) => embedded(guest, Number(seconds)),
+  embedded,
 };
 
 const usage = `usage: npm run guest -- [OPTION...] [SCENARIO...]
-options: --image DIRECTORY, --deb FILE, --workloads LIST, --seconds N, --shell, --verbose
+options: --image DIRECTORY, --deb FILE, --workloads LIST, --seconds N, --times N, --shell, --verbose
 scenarios: ${Object.keys(scenarios).join(', ')}`;
 
 const printLogs = `
@@ -57,6 +58,7 @@ async function main(directory: string): Promise<void> {
       deb: { type: 'string' },
       workloads: { type: 'string', default: 'large-save,growth,crowd' },
       seconds: { type: 'string', default: '600' },
+      times: { type: 'string', default: '10' },
       shell: { type: 'boolean' },
       verbose: { type: 'boolean' },
     },
