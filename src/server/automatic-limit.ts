@@ -24,7 +24,7 @@ const cache = { extraShare: 1 / 2, riseUs: 10_000_000, periodUsMax: 5_000_000 };
 /** How fast other users of the memory are assumed to grow. */
 const growthBytesPerUs = 1000;
 /** Compaction needs up to 2.5 margins, which are this share of the reserve. */
-const compactionShare = 1 / 6;
+const compactionShare = 1 / 16;
 /** The change of the data that causes a measurement. The share is of the distance to the limit. */
 const step = { share: 1 / 16, bytesMin: mebibyte, bytesMax: 16 * mebibyte };
 /** About what the thread and the buffers of a snapshot take. */

@@ -4,9 +4,10 @@
  *
  *   node application.ts DIRECTORY [--seconds N] [--times N] [--inline] [--cache] [--reopen]
  *
- * With `--cache`, no write may be refused, and the run lasts until the cache has also been offered
- * `--times` the container's memory. Without it, writes must be refused. `--reopen` checks the
- * directory of an earlier run, and deletes its cache.
+ * The run lasts until the cache has also been offered `--times` the container's memory. With
+ * `--cache`, no write may be refused. Without it, writes must be refused, and the application then
+ * deletes some pages, so that it keeps writing at the limit. `--reopen` checks the directory of an
+ * earlier run, and deletes its cache.
  */
 import assert from 'node:assert/strict';
 import { randomBytes, randomInt } from 'node:crypto';
@@ -56,7 +57,13 @@ async function cachePage(): Promise<void> {
   const bytes = randomInt(2000, 10_000) * (1 + (Math.floor(counts.offeredBytes / limitBytes) % 5));
   if ((await redis.get(key)) !== null) return;
   counts.offeredBytes += bytes;
-  await redis.set(key, randomBytes(bytes / 2).toString('hex'));
+  try {
+    await redis.set(key, randomBytes(bytes / 2).toString('hex'));
+  } catch (error) {
+    refused(error as Error);
+    const [, keys] = await redis.scan(randomInt(2 ** 32), 'MATCH', 'page:*', 'COUNT', 20);
+    if (keys.length > 0) await redis.del(keys);
+  }
 }
 
 async function handleRequest(): Promise<void> {
@@ -80,8 +87,7 @@ async function run(): Promise<void> {
   const worker = new Worker('mail', async () => {}, { connection: db.ioredis });
   worker.on('completed', () => counts.completed++).on('error', refused);
   const endMs = performance.now() + 1000 * Number(values.seconds);
-  const isDue = (): boolean =>
-    values.cache ? counts.offeredBytes < Number(values.times) * limitBytes : counts.refusals === 0;
+  const isDue = (): boolean => counts.offeredBytes < Number(values.times) * limitBytes;
   const repeat = async (work: () => Promise<void>): Promise<void> => {
     while (performance.now() < endMs || isDue()) await work().catch(refused);
   };
@@ -92,6 +98,7 @@ async function run(): Promise<void> {
   while (counts.completed < counts.added && performance.now() < lateMs) await sleep(100);
   await worker.close();
   assert.equal(counts.completed, counts.added);
+  assert.equal(counts.refusals > 0, !values.cache);
   assert.equal(problems.length, values.cache ? 0 : 1, problems.join('\n'));
 }
 
