@@ -11,13 +11,14 @@
  *     share.
  * (4) Upstash's client uses `fetch`, whose connections are shared and may use HTTP/2. Its requests
  *     are recognized by their headers instead.
+ * (5) A runner in watch mode outlives its servers, and any program may take their ports afterwards.
  */
 import type { Server, Socket } from 'node:net';
 import { isDatabaseSocket } from '../../host/local-socket.ts';
 import { descendsFromRunner } from './own-servers.ts';
 
 interface Watch {
-  /** The local ports and socket paths of the servers that this process has started. */
+  /** The local ports and socket paths of this process's servers, while they run; see (5). */
   readonly own: Set<number | string>;
   readonly intended: Set<string>;
   /** Undefined between test files. */
@@ -62,12 +63,19 @@ export function watchConnections(scope: TestFile['scope']): () => void {
 
 /**
  * For a server on another thread, whose sockets this thread does not see. The workers of a runner
- * inherit the variable from its global set-up.
+ * inherit the variable from its global set-up. Returns a function to call when the server has
+ * ended.
  */
-export function noteOwnPort(port: number): void {
+export function noteOwnPort(port: number): () => void {
+  const { env } = process;
+  const others = (): string[] =>
+    env.STARLING_OWN_PORTS?.split(',').filter((one) => one !== '' && one !== String(port)) ?? [];
   installed()?.own.add(port);
-  const ports = new Set(process.env.STARLING_OWN_PORTS?.split(',')).add(String(port));
-  process.env.STARLING_OWN_PORTS = [...ports].slice(-inheritedPortsMax).join();
+  env.STARLING_OWN_PORTS = [...others(), port].slice(-inheritedPortsMax).join();
+  return () => {
+    installed()?.own.delete(port);
+    env.STARLING_OWN_PORTS = others().join();
+  };
 }
 
 /** Exempts the next connection to this address, as for `server.load('redis://localhost:6379')`. */
@@ -83,11 +91,21 @@ function install(): Watch {
   const net = process.getBuiltinModule('node:net');
   const watch: Watch = { own: new Set(inheritedPorts()), intended: new Set(), file: undefined };
   Object.defineProperty(net, watchKey, { value: watch });
+  const listeners = new Map<number | string, Set<Server>>();
   net.Server.prototype.listen = new Proxy(net.Server.prototype.listen, {
     apply(listen, server: Server, args) {
       server.prependOnceListener('listening', () => {
         const address = server.address();
-        if (address !== null) watch.own.add(typeof address === 'string' ? address : address.port);
+        if (address === null) return;
+        const at = typeof address === 'string' ? address : address.port;
+        listeners.set(at, (listeners.get(at) ?? new Set<Server>()).add(server));
+        watch.own.add(at);
+        server.prependOnceListener('close', () => {
+          listeners.get(at)?.delete(server);
+          if (listeners.get(at)?.size !== 0) return;
+          listeners.delete(at);
+          watch.own.delete(at);
+        });
       });
       return Reflect.apply(listen, server, args);
     },

@@ -86,8 +86,8 @@ export function startThreaded(options: StartServerOptions): Promise<ThreadedServ
   const remote = new Remote(worker, typeof log === 'function' ? log : () => {});
   if (others.keepsProcess !== true && (others.port ?? 0) === 0) worker.unref();
   return held(remote.started).then((server) => {
-    noteOwnPort(server.port);
-    if (others.rest) noteOwnPort(Number(new URL(server.rest.url).port));
+    worker.once('exit', noteOwnPort(server.port));
+    if (others.rest) worker.once('exit', noteOwnPort(Number(new URL(server.rest.url).port)));
     return server;
   });
 }
