@@ -3,7 +3,7 @@
 import { fileLines } from '../common/base/byte-text.ts';
 import type { Disk } from '../common/platform/disk.ts';
 import type { AclMachine } from '../database/commands/acl/acl.ts';
-import { passwordConflict } from '../database/engine/acl/default-password.ts';
+import { passwordConflict, restamped } from '../database/engine/acl/default-password.ts';
 import { ruleBytes } from '../database/engine/acl/rule-bytes.ts';
 import { type AclFile, defaultName, type Users } from '../database/engine/acl/users.ts';
 import type { Config } from '../database/engine/config/config.ts';
@@ -109,6 +109,16 @@ export function loadUsers({ config, engine, log }: Runtime, sources: UserSources
     );
   }
   return true;
+}
+
+/** See (5) in default-password.ts. A file that cannot be written stays valid as it is. */
+export function renewStamp(
+  disk: Disk,
+  { aclFile, config }: { readonly config: Config; readonly aclFile: FileText | undefined },
+): void {
+  if (aclFile === undefined || 'failure' in aclFile) return;
+  const text = restamped(aclFile.text, config.text('requirepass'));
+  if (text !== aclFile.text) disk.replaceTextNow(config.text('aclfile'), text);
 }
 
 /** Adds the configured roles and users to `users`, which has only applied `requirepass` so far. */

@@ -22,11 +22,12 @@ import {
 } from '../database/engine/config/config-file.ts';
 import { Registry } from '../database/engine/registry/registry.ts';
 import { gitDirty, gitSha, redisVersion, starlingVersion } from '../database/engine/version.ts';
-import { loadUsers } from './acl-file.ts';
+import { loadUsers, renewStamp } from './acl-file.ts';
 import { startNetwork } from './clients/io-threads.ts';
 import { checkListeners, noListener } from './clients/listener-check.ts';
 import { applyTlsConfig } from './clients/tls.ts';
 import { reloadTlsPeriodically } from './clients/tls-reload.ts';
+import { storedText } from './config/next-start.ts';
 import { createHttp, type NodeView } from './http.ts';
 import { LogLines } from './log-lines.ts';
 import { logo } from './logo.ts';
@@ -243,8 +244,11 @@ export abstract class Launch<Node extends Runtime> {
     warnOfMaxmemory(node);
     node.configFile = this.#configFile;
     node.rereadConfiguration = this.#configuration.reread;
+    this.config.storedText = (name) => storedText(node, name);
     node.supervisor = this.#supervisor;
-    return loadUsers(node, this.#configuration) ? undefined : alreadyLogged;
+    if (!loadUsers(node, this.#configuration)) return alreadyLogged;
+    renewStamp(platform.disk, { config: this.config, aclFile: this.#configuration.aclFile });
+    return undefined;
   }
 
   #newNode(): Node {

@@ -24,6 +24,12 @@ export function reread({ rereadConfiguration }: Runtime, text?: string): Reread 
   return rereadConfiguration(text);
 }
 
+export function storedText(node: Runtime, name: string): string | undefined {
+  if (node.configFile === '') return undefined;
+  const { config, lines } = reread(node);
+  return isLoadFailure(lines) ? undefined : config.textOf(name);
+}
+
 /** The users are parsed twice, and their lines are kept as words. */
 const parsedCopies = 2;
 /** A smaller amount always fits, because the heap is never filled completely. */

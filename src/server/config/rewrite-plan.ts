@@ -7,6 +7,7 @@
  * (2) `dir` and `replicaof` say where the data is, so they are always the running server's.
  * (3) The password is in one place if possible. The line of the default user is omitted if
  *     `requirepass` implies it, and `requirepass` is omitted if ACL rules replace its password.
+ * (4) If CONFIG SET and then an edit have given a secret different values, the edit applies.
  */
 import { trimEnds } from '../../common/base/ascii.ts';
 import { copyLogin } from '../../database/engine/acl/default-password.ts';
@@ -38,6 +39,7 @@ export function planRewrite(node: Runtime, old: string, others: readonly Line[])
   const isBlank = trimEnds(old) === '';
   const loaded = isBlank ? undefined : nextStart(node, old);
   const stored = typeof loaded === 'string' ? undefined : loaded;
+  if (stored !== undefined) forgetSuperseded(node, stored);
   const all = isBlank ? [] : config.slots().map(({ name }) => name);
   const keptDirectives = new Set(
     (stored === undefined ? all : differingDirectives(node, stored)).filter((name) => {
@@ -68,6 +70,16 @@ export function planRewrite(node: Runtime, old: string, others: readonly Line[])
   const isUntouched = !savesPassword && users.unsavedSubjects.size === 0;
   if (stored === undefined && isUntouched) return { ...plan, userLines: undefined };
   return { ...plan, ...mergedUsers(node, stored, password) };
+}
+
+/** See (4). */
+function forgetSuperseded({ config, engine }: Runtime, stored: NextStart): void {
+  for (const [name, earlier] of config.unsaved) {
+    if (earlier === undefined) continue;
+    if ([earlier, config.textOf(name)].includes(stored.config.textOf(name))) continue;
+    config.unsaved.delete(name);
+    if (name === 'requirepass') engine.acl.users.password.superseded();
+  }
 }
 
 function mergedUsers(

@@ -17,6 +17,7 @@ import type { Line } from '../../database/engine/config/config-file.ts';
 import { rewriteConfig, userLines, withOverrides } from '../../database/engine/config/rewrite.ts';
 import type { RewriteLines } from '../../database/engine/config/slots/slot.ts';
 import { configPrefix } from '../../topologies/raft/settings/names.ts';
+import { renewStamp } from '../acl-file.ts';
 import { checkListeners } from '../clients/listener-check.ts';
 import { raftConflict } from '../raft-mode.ts';
 import type { Runtime } from '../runtime.ts';
@@ -69,6 +70,7 @@ export function saveConfiguration(node: Runtime, options: SaveOptions): Failure 
   const failure = disk.replaceTextNow(configFile, text);
   if (failure !== undefined) return failure;
   if (typeof next === 'string') return new Incomplete(`the next start fails: ${next}`);
+  if (plan.savesPassword) renewStamp(disk, next);
   const overridden = noteSaved(node, next, plan);
   if (aclFailure === undefined && !overridden.includes(defaultSubject)) {
     node.engine.acl.users.password.saved(plan.savesPassword ? plan.directive : undefined);
@@ -85,7 +87,9 @@ function noteSaved(node: Runtime, next: NextStart, plan: RewritePlan): string[] 
   const hasAclFile = config.text('aclfile') !== '';
   const directives = unsavedDirectives(node, next).filter((name) => !keptDirectives.has(name));
   const users = hasAclFile ? [] : unsavedUsers(node, next).filter((one) => !keptUsers.has(one));
-  for (const name of config.unsaved) if (!directives.includes(name)) config.unsaved.delete(name);
+  for (const name of config.unsaved.keys()) {
+    if (!directives.includes(name)) config.unsaved.delete(name);
+  }
   if (!hasAclFile) engine.acl.users.saved(users);
   const kept = new Set([...keptUsers, ...keptDirectives.values().map((one) => configPrefix + one)]);
   raft?.settings.ownConfiguration.written(

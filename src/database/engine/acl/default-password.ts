@@ -10,6 +10,8 @@
  * (3) Without a stamp nothing tells which is outdated, so the file is refused.
  * (4) A stamp is a pair of rules that add and remove a digest for which no password is known.
  *     Redis, Valkey and earlier releases therefore read the line as if it had none.
+ * (5) Once the directive has one of the line's passwords, the stamp follows it. Otherwise a return
+ *     to the earlier directive would look as if it had never changed.
  */
 import { latin1Bytes } from '../../../common/base/bytes.ts';
 import { sha256Hex } from '../../../common/base/sha256.ts';
@@ -19,6 +21,7 @@ import type { User } from './user.ts';
 type Login = ReadonlySet<string>;
 
 const stampPrefix = '0'.repeat(16);
+const stamps = new RegExp(`(?<= [#!])${stampPrefix}[0-9a-f]{48}`, 'g');
 
 export class DefaultPassword {
   readonly #user: User;
@@ -71,6 +74,11 @@ export class DefaultPassword {
     this.#savedLogin = loginOf(this.#user);
   }
 
+  /** Records that an edit of the files has overtaken the directive, which thus needs no saving. */
+  superseded(): void {
+    this.#savedLogin = new Set([this.#directive === '' ? 'nopass' : digestOf(this.#directive)]);
+  }
+
   /** True if commands have since added or removed a password, and `stored` lacks that change. */
   hasUnsavedChange(stored?: User): boolean {
     const now = loginOf(this.#user);
@@ -87,6 +95,13 @@ export function hasSameLogin(one: User, other: User): boolean {
 export function copyLogin(to: User, from: User): void {
   to.needsNoPassword = from.needsNoPassword;
   to.passwords = [...from.passwords];
+}
+
+/** Returns an ACL file's text with the stamp of this directive, if its line agrees; see (5). */
+export function restamped(text: string, directive: string): string {
+  return text.replace(/^user default .*/m, (line) =>
+    line.includes(` #${digestOf(directive)}`) ? line.replace(stamps, stampOf(directive)) : line,
+  );
 }
 
 /** The error for (3). The arguments say where the two lines are. */

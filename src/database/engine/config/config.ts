@@ -74,8 +74,13 @@ export class Config implements CheckContext {
   /** What a percentage of memory refers to. */
   readonly memoryLimitBytes: (() => number) | undefined;
   readonly log: ConfigOptions['log'];
-  /** The directives that a command or the server has set, until a rewrite saves them. */
-  readonly unsaved = new Set<string>();
+  /**
+   * The directives that a command or the server has set, until a rewrite saves them. A secret comes
+   * with the value that the files had then, which shows whether they were edited afterwards.
+   */
+  readonly unsaved = new Map<string, string | undefined>();
+  /** Reads a directive from the files. Returns undefined if they do not load. */
+  storedText: ((name: string) => string | undefined) | undefined;
 
   readonly #bools = new Map<string, BoolSlot>();
   readonly #integers = new Map<string, IntegerSlot>();
@@ -291,7 +296,8 @@ export class Config implements CheckContext {
     const error = setAll(this, pairs, caller);
     if (error !== undefined) return error;
     for (const [name, value] of pairs) {
-      this.unsaved.add(this.find(name)!.slot.name);
+      const { name: own } = this.find(name)!.slot;
+      this.unsaved.set(own, this.isSensitive(own) ? this.storedText?.(own) : undefined);
       this.wasSet?.(name, value);
     }
     return undefined;
@@ -361,7 +367,7 @@ export class Config implements CheckContext {
     const slot = this.find(name)?.slot;
     const outcome = slot?.set(args, 'command', this);
     if (slot !== undefined) this.#touched.add(slot);
-    this.unsaved.add(name);
+    this.unsaved.set(name, undefined);
     assert(
       outcome === 'changed' || outcome === 'same',
       'config: values set by the server are valid',

@@ -163,6 +163,37 @@ test('after ACL SAVE, a new value of --requirepass applies', () => {
   assert.match(String(node.ask('FLUSHALL')), /^-NOPERM/);
 });
 
+test('a rotation that ACL SAVE has stored can be rolled back with --requirepass', () => {
+  const node = afterAclSave('CONFIG SET requirepass new-secret');
+  for (const password of ['new-secret', 'old-secret', 'old-secret', 'new-secret']) {
+    node.args = [mainFile, '--requirepass', password];
+    assert.equal(accepted(restarted(node)), password);
+  }
+});
+
+test('a rotation that ACL SAVE and then a rewrite have stored can be rolled back', () => {
+  const node = started(`aclfile ${aclFile}\nrequirepass old-secret\n`, { [aclFile]: '' });
+  node.ask('AUTH', 'old-secret');
+  for (const command of ['CONFIG SET requirepass new-secret', 'ACL SAVE', 'CONFIG REWRITE']) {
+    assert.equal(node.ask(...command.split(' ')), 'OK');
+  }
+  node.edit(mainFile, node.file().replace('new-secret', 'old-secret'));
+  assert.equal(accepted(restarted(node)), 'old-secret');
+});
+
+test('a password of CONFIG SET is saved over an earlier edit', () => {
+  const node = started('requirepass old-secret\n');
+  node.deploy(mainFile, `${base}requirepass other\n`);
+  for (const command of [
+    'AUTH old-secret',
+    'CONFIG SET requirepass new-secret',
+    'CONFIG REWRITE',
+  ]) {
+    assert.equal(node.ask(...command.split(' ')), 'OK');
+  }
+  assert.equal(accepted(restarted(node)), 'new-secret');
+});
+
 test('a password that ACL rules have removed stays removed after ACL SAVE and a rewrite', () => {
   const node = started(`aclfile ${aclFile}\nrequirepass old-secret\n`, { [aclFile]: '' });
   for (const command of ['AUTH old-secret', 'ACL SETUSER default nopass', 'ACL SAVE']) {
@@ -183,6 +214,8 @@ for (const [place, filesOf] of Object.entries(places)) {
     'no other command': [],
     'the first step of a rotation': ['ACL SETUSER default >new-secret'],
     'an earlier rotation': ['CONFIG SET requirepass other masterauth other', 'CONFIG REWRITE'],
+    'a CONFIG SET that was never saved': ['CONFIG SET requirepass other masterauth other'],
+    'a CONFIG SET that changed nothing': ['CONFIG SET requirepass old-secret'],
     "a change of the user's rights": ['ACL SETUSER default -flushall'],
   })) {
     test(`a failover keeps a password that was deployed with ${place} after ${before}`, () => {
