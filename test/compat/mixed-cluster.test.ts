@@ -132,11 +132,15 @@ test('redis-cli adds other servers as replicas to a cluster that has a password'
   assert.ok(!(await primary.peer.text('CLUSTER', 'NODES')).includes(stranger.id));
 });
 
-test('the tool adds a Redis node to a cluster that has a password', { skip: !redis }, async (t) => {
-  const [[own], real] = await Promise.all([clusterOf(t, [starling]), nodeOf(t, redis, [])]);
-  await manage([process.execPath, cliPath], 'add-node', addressOf(real), addressOf(own));
-  await knows(own, real);
-});
+for (const [name, program] of Object.entries({ Redis: redis, 'the previous release': released })) {
+  test(`the tool adds a node of ${name} to a cluster that has a password`, {
+    skip: !program,
+  }, async (t) => {
+    const [[own], other] = await Promise.all([clusterOf(t, [starling]), nodeOf(t, program, [])]);
+    await manage([process.execPath, cliPath], 'add-node', addressOf(other), addressOf(own));
+    await knows(own, other);
+  });
+}
 
 test('slots migrate atomically with requirepass and no masterauth', async (t) => {
   const [a, b] = await clusterOf(t, [starling, starling]);

@@ -10,11 +10,16 @@ export const previousRelease = '0.9.0';
 
 /** True if a release is older than `previousRelease`, or is not stated. */
 export function isTooOld(release: string): boolean {
+  return isBefore(release, previousRelease);
+}
+
+/** True if a release is older than `other`, or is not stated. */
+export function isBefore(release: string, other: string): boolean {
   const rankOf = (version: string): number => {
     const [major, minor] = version.split('.').map(Number);
     return major * 1e6 + minor;
   };
-  return !(rankOf(release) >= rankOf(previousRelease));
+  return !(rankOf(release) >= rankOf(other));
 }
 
 /** Defined by the bundler; see `scripts/source-commit.ts`. */

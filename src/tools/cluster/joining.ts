@@ -2,6 +2,7 @@
 import { lookup } from 'node:dns/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { unicodeText } from '../../common/base/byte-text.ts';
+import { isBefore } from '../../database/engine/version.ts';
 import { print } from '../cli/output.ts';
 import type { NodeAddress } from '../client/address.ts';
 import type { ClusterNode } from '../client/cluster-node.ts';
@@ -16,18 +17,20 @@ const serviceMsMax = 10_000;
 /** Unreachable nodes are listed each time this many progress dots have been printed. */
 const dotsBeforeWarning = 20;
 const busPortDistance = 10_000;
+const proofsSince = '0.10.0';
 
 /**
- * Makes `node` meet `member`. Redis and Valkey cannot prove a password to a Starling member, but
- * admit any node, so the member meets them instead.
+ * Makes `node` meet `member`. Redis, Valkey and earlier releases cannot prove a password to a
+ * Starling member, but admit any node, so the member meets them instead.
  */
 export async function meet(node: Member, member: Member): Promise<boolean> {
-  const isReversed = !(await isStarling(node)) && (await isStarling(member));
+  const isReversed = !(await usesProofs(node)) && (await usesProofs(member));
   return isReversed ? sendMeet(member, node) : sendMeet(node, member);
 }
 
-async function isStarling({ link }: Member): Promise<boolean> {
-  return infoOf(await link.ask('INFO', 'server')).fields.has('starling_version');
+async function usesProofs({ link }: Member): Promise<boolean> {
+  const release = infoOf(await link.ask('INFO', 'server')).text('starling_version');
+  return !isBefore(release, proofsSince);
 }
 
 /** CLUSTER MEET needs an IP address, so a host name is resolved first. */
