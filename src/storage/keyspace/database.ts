@@ -14,6 +14,7 @@
  */
 
 import type { Arena } from '../memory/arena.ts';
+import type { StateOf } from '../memory/saved-state.ts';
 import type { Hasher } from '../structures/hasher.ts';
 import { keyAt, keyLength } from '../structures/record.ts';
 import type { Tables } from '../structures/table.ts';
@@ -524,16 +525,29 @@ export class Database {
     other.countHidden();
   }
 
-  /** Adopts the contents of `other`. Our arena must already be a copy of the arena of `other`. */
-  become(other: Database): void {
-    this.#keys = other.#keys;
-    this.#expiring = other.#expiring;
-    this.averageTtlMs = other.averageTtlMs;
-    this.#expiryCursor = other.#expiryCursor;
-    this.#fields.become(other.#fields);
-    this.sizes.become(other.sizes);
-    if (other.#slots !== undefined) this.#slots?.become(other.#slots);
-    this.adoptCache(other.cache?.state);
+  save() {
+    return {
+      keys: this.#keys,
+      expiring: this.#expiring,
+      averageTtlMs: this.averageTtlMs,
+      expiryCursor: this.#expiryCursor,
+      fields: this.#fields.save(),
+      sizes: this.sizes.save(),
+      slots: this.#slots?.save() ?? null,
+      cache: this.cache === undefined ? null : { ...this.cache.state },
+    };
+  }
+
+  /** The arena must have been restored already. */
+  restore(saved: StateOf<Database>): void {
+    this.#keys = saved.keys;
+    this.#expiring = saved.expiring;
+    this.averageTtlMs = saved.averageTtlMs;
+    this.#expiryCursor = saved.expiryCursor;
+    this.#fields.restore(saved.fields);
+    this.sizes.restore(saved.sizes);
+    if (saved.slots !== null) this.#slots?.restore(saved.slots);
+    this.adoptCache(saved.cache ?? undefined);
   }
 
   /** Takes an index that is in the arena, and replaces it if it is not for the present prefixes. */

@@ -8,8 +8,10 @@
  * (2) The tree reads key names from the records, so a hash must be removed from the index before
  *     its record moves or is freed.
  */
+
 import type { Arena } from '../memory/arena.ts';
 import type { Relocator, Walk } from '../memory/relocator.ts';
+import type { StateOf } from '../memory/saved-state.ts';
 import { TreeCursor, count as treeCount } from '../structures/ordered-tree.ts';
 import { OrderedTrees } from '../structures/ordered-tree-editor.ts';
 import { relocateOrderedTree } from '../structures/relocation.ts';
@@ -114,13 +116,13 @@ export class FieldIndex {
     if (this.size === 0) this.clear();
   }
 
-  /**
-   * Adopts the state of `other`. This index's arena (data memory) must already be a copy of the
-   * arena of `other`.
-   */
-  become(other: FieldIndex): void {
-    this.#root = other.#root;
-    this.sets = other.sets;
+  save() {
+    return { root: this.#root, sets: this.sets };
+  }
+
+  restore(saved: StateOf<FieldIndex>): void {
+    this.#root = saved.root;
+    this.sets = saved.sets;
   }
 
   /** Empties the index without freeing the hashes. */

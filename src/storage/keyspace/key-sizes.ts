@@ -11,7 +11,9 @@
  *     drift.
  * (3) The keys that are exempt from eviction are counted here too.
  */
+
 import type { Arena } from '../memory/arena.ts';
+import type { StateOf } from '../memory/saved-state.ts';
 import { setTail, tailOf } from '../structures/record.ts';
 import { listLength } from '../values/list.ts';
 import { isNoEvict, setNoEvict, typeOf, types, type ValueType } from '../values/value.ts';
@@ -91,13 +93,13 @@ export class KeySizes {
     this.noEvictKeys = 0;
   }
 
-  /**
-   * Copies the counts of `other`. This object's arena (data memory) must already be a copy of the
-   * arena of `other`.
-   */
-  become(other: KeySizes): void {
-    this.#counts.set(other.#counts);
-    this.noEvictKeys = other.noEvictKeys;
+  save() {
+    return { counts: this.#counts, noEvictKeys: this.noEvictKeys };
+  }
+
+  restore(saved: StateOf<KeySizes>): void {
+    this.#counts.set(saved.counts);
+    this.noEvictKeys = saved.noEvictKeys;
   }
 
   #sizeOf(ref: number, type: ValueType): number {

@@ -20,6 +20,7 @@ import { assert } from '../../common/base/assert.ts';
 import { keySlot, slotCount } from '../../common/base/crc16.ts';
 import type { Prng } from '../../common/base/prng.ts';
 import { Arena } from '../memory/arena.ts';
+import type { StateOf } from '../memory/saved-state.ts';
 import { Hasher } from '../structures/hasher.ts';
 import { keyAt, keyLength } from '../structures/record.ts';
 import { Tables } from '../structures/table.ts';
@@ -444,12 +445,26 @@ export class Keyspace {
     assert(this.readers === undefined, 'keyspace: no read continues in another arena');
     this.auxiliary.clear();
     this.arena.become(other.arena);
-    this.hasher.become(other.hasher);
-    this.values.become(other.values);
-    for (const db of this.databases) db.become(other.databases[db.index]);
     this.reclaimer.become(other.reclaimer);
-    this.#ownKeys.clear();
     this.auxiliary.copy(other.auxiliary);
+    this.restore(other.save());
+  }
+
+  /** Returns the state outside the arena, except for the reclaimer and the auxiliary state. */
+  save() {
+    return {
+      hasher: this.hasher.save(),
+      values: this.values.save(),
+      databases: this.databases.map((db) => db.save()),
+    };
+  }
+
+  /** The arena must have been restored already. */
+  restore(saved: StateOf<Keyspace>): void {
+    this.hasher.restore(saved.hasher);
+    this.values.restore(saved.values);
+    for (const db of this.databases) db.restore(saved.databases[db.index]);
+    this.#ownKeys.clear();
     this.observers.loaded();
     this.defragmenter.stop();
   }

@@ -7,10 +7,12 @@
  * (2) `hiddenSize` is the number of keys in hidden slots (keyspace.ts). While it is 0, no lookup
  *     needs to compute a slot.
  */
+
 import { keySlot, slotCount } from '../../common/base/crc16.ts';
 import type { Prng } from '../../common/base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Relocator, Walk } from '../memory/relocator.ts';
+import type { StateOf } from '../memory/saved-state.ts';
 import { keyAt, keyLength } from '../structures/record.ts';
 import { relocateTable } from '../structures/relocation.ts';
 import type { Tables } from '../structures/table.ts';
@@ -124,12 +126,13 @@ export class SlotIndex {
     return roots;
   }
 
-  /**
-   * Adopts the state of `other`. The memory that holds the tables (the arena) must already have
-   * been copied from `other`.
-   */
-  become(other: SlotIndex): void {
-    this.#roots.set(other.#roots);
+  save() {
+    return this.#roots;
+  }
+
+  /** The arena must have been restored already. */
+  restore(roots: StateOf<SlotIndex>): void {
+    this.#roots.set(roots);
     this.hide(this.#hidden);
   }
 

@@ -20,12 +20,14 @@
  *   positive            1 + class + 256 * (page within its slab)
  *   negative            the negated length of a run, at the run's first page
  */
+
 import { assert } from '../../common/base/assert.ts';
 import type { Arena } from './arena.ts';
 import { OwnChunks } from './own-chunks.ts';
 import { chunkPages, isFine, pageBytes, pageOf, tablePages } from './page-runs.ts';
 import { fine, kernel, PagedChunks, regular } from './paged-chunks.ts';
 import { pageTableOf } from './renewals.ts';
+import type { StateOf } from './saved-state.ts';
 import {
   classBytes,
   classCount,
@@ -378,25 +380,55 @@ export class Allocator {
     return slabs;
   }
 
+  save() {
+    const slabs = this.#slabCount;
+    return {
+      paged: this.paged.save(),
+      ownChunks: this.#ownChunks.save(),
+      pageCapacity: this.#slabOf.length,
+      slabOf: this.#slabOf.subarray(0, this.#arena.memory.length << chunkPageShift),
+      slabCapacity: this.#slabFirst.length,
+      slabFirst: this.#slabFirst.subarray(0, slabs),
+      slabClass: this.#slabClass.subarray(0, slabs),
+      slabFree: this.#slabFree.subarray(0, slabs),
+      slabFresh: this.#slabFresh.subarray(0, slabs),
+      slabUsed: this.#slabUsed.subarray(0, slabs),
+      slabList: this.#slabList.subarray(0, slabs),
+      slabNext: this.#slabNext.subarray(0, slabs),
+      slabPrevious: this.#slabPrevious.subarray(0, slabs),
+      spareSlab: this.#spareSlab,
+      open: this.#open,
+      usedBytes: this.#usedBytes,
+    };
+  }
+
+  restore(saved: StateOf<Allocator>, memory: Arena['memory']): void {
+    this.paged.restore(saved.paged, memory);
+    this.#restoreBlocks(saved);
+  }
+
   /** Makes this allocator a copy of `other`, with the same blocks at the same references. */
   become(other: Allocator): void {
     this.paged.become(other.paged);
-    this.#ownChunks.become(other.#ownChunks);
-    const pages = other.#arena.memory.length << chunkPageShift;
-    this.#slabOf = copied(other.#slabOf, this.#slabOf, pages);
-    const slabs = other.#slabCount;
-    this.#slabFirst = copied(other.#slabFirst, this.#slabFirst, slabs);
-    this.#slabClass = copied(other.#slabClass, this.#slabClass, slabs);
-    this.#slabFree = copied(other.#slabFree, this.#slabFree, slabs);
-    this.#slabFresh = copied(other.#slabFresh, this.#slabFresh, slabs);
-    this.#slabUsed = copied(other.#slabUsed, this.#slabUsed, slabs);
-    this.#slabList = copied(other.#slabList, this.#slabList, slabs);
-    this.#slabNext = copied(other.#slabNext, this.#slabNext, slabs);
-    this.#slabPrevious = copied(other.#slabPrevious, this.#slabPrevious, slabs);
-    this.#slabCount = slabs;
-    this.#spareSlab = other.#spareSlab;
-    this.#open.set(other.#open);
-    this.#usedBytes = other.#usedBytes;
+    this.#restoreBlocks(other.save());
+  }
+
+  #restoreBlocks(saved: StateOf<Allocator>): void {
+    this.#ownChunks.restore(saved.ownChunks);
+    this.#slabOf = copied(saved.slabOf, this.#slabOf, saved.pageCapacity);
+    const slabs = saved.slabCapacity;
+    this.#slabFirst = copied(saved.slabFirst, this.#slabFirst, slabs);
+    this.#slabClass = copied(saved.slabClass, this.#slabClass, slabs);
+    this.#slabFree = copied(saved.slabFree, this.#slabFree, slabs);
+    this.#slabFresh = copied(saved.slabFresh, this.#slabFresh, slabs);
+    this.#slabUsed = copied(saved.slabUsed, this.#slabUsed, slabs);
+    this.#slabList = copied(saved.slabList, this.#slabList, slabs);
+    this.#slabNext = copied(saved.slabNext, this.#slabNext, slabs);
+    this.#slabPrevious = copied(saved.slabPrevious, this.#slabPrevious, slabs);
+    this.#slabCount = saved.slabFirst.length;
+    this.#spareSlab = saved.spareSlab;
+    this.#open.set(saved.open);
+    this.#usedBytes = saved.usedBytes;
     this.endEvacuations();
   }
 

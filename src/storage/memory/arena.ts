@@ -22,6 +22,7 @@
  * (3) `usedBytes` is exactly the total size of the allocated blocks.
  * (4) Reference 0 is never allocated, because chunk 0 starts with its page table.
  */
+
 import { assert } from '../../common/base/assert.ts';
 import { systemMemory } from '../../common/base/system-memory.ts';
 import { Allocator } from './allocator.ts';
@@ -30,6 +31,7 @@ import { Headroom } from './headroom.ts';
 import { HugePages } from './huge-pages.ts';
 import { fineEach, isFine } from './page-runs.ts';
 import { ReadyMemory } from './ready-memory.ts';
+import type { StateOf } from './saved-state.ts';
 import type { SpareChunks } from './spare-chunks.ts';
 import type { View } from './view.ts';
 
@@ -46,6 +48,8 @@ export type Compaction = Pick<
   | 'slabsIn'
   | 'wastedBytes'
 >;
+
+export type ArenaState = StateOf<Allocator>;
 
 /** Blocks above this length have chunks of their own. */
 export const ownChunkBytes: number = 32 * 1024 * 1024;
@@ -224,6 +228,18 @@ export class Arena extends ArenaMemory implements View {
   become(other: Arena): void {
     assert(!this.#hasSnapshot, 'arena: no snapshot is in progress');
     this.#allocator.become(other.#allocator);
+    this.forgetSources();
+  }
+
+  /** Returns the allocator's state. page-image.ts finds the memory that belongs to it. */
+  save(): ArenaState {
+    return this.#allocator.save();
+  }
+
+  /** Replaces the contents with `memory`, the chunks that `saved` describes. */
+  restore(saved: ArenaState, memory: Arena['memory']): void {
+    assert(!this.#hasSnapshot, 'arena: no snapshot is in progress');
+    this.#allocator.restore(saved, memory);
     this.forgetSources();
   }
 

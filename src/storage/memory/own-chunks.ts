@@ -2,9 +2,11 @@
  * Tracks the blocks above 32 MiB. Each has a chunk (a buffer of the arena) of its own, whereas
  * smaller blocks share a chunk.
  */
+
 import { assert } from '../../common/base/assert.ts';
 import type { Arena } from './arena.ts';
 import { pageBytes, tablePages } from './page-runs.ts';
+import type { StateOf } from './saved-state.ts';
 
 const chunkShift = 22;
 /** If the caller of `add` supplies the memory, the block must start before this offset. */
@@ -41,10 +43,14 @@ export class OwnChunks {
     this.#arena.removeChunk(ref >>> chunkShift, size);
   }
 
-  /** Copies the block sizes that `other` has recorded. The caller copies the chunks themselves. */
-  become(other: OwnChunks): void {
+  save() {
+    return [...this.#sizes];
+  }
+
+  /** The caller supplies the chunks themselves. */
+  restore(sizes: StateOf<OwnChunks>): void {
     this.#sizes.clear();
-    for (const [ref, size] of other.#sizes) this.#sizes.set(ref, size);
-    this.bytes = other.bytes;
+    for (const [ref, size] of sizes) this.#sizes.set(ref, size);
+    this.bytes = sizes.reduce((sum, [, size]) => sum + size, 0);
   }
 }

@@ -12,7 +12,9 @@
  *     therefore counts as *touched* (resident) until the chunk is renewed
  *     (renewals.ts).
  */
+
 import { assert } from '../../common/base/assert.ts';
+import type { StateOf } from './saved-state.ts';
 
 export const pageBytes = 4096;
 const pageUnitShift = 8;
@@ -145,16 +147,28 @@ export class PageRuns {
     return head < this.pages ? this.#length[head] : chunkPages - head;
   }
 
-  /** Copies the runs of `other`. Pages of this chunk that were touched remain touched. */
-  become(other: PageRuns): void {
-    this.freePages = other.freePages;
-    this.#leastFree = other.freePages;
-    this.#touchedRunMax = other.#touchedRunMax;
-    this.#length.set(other.#length);
-    this.#isFree.set(other.#isFree);
-    this.#next.set(other.#next);
-    this.#previous.set(other.#previous);
-    this.#bins.set(other.#bins);
+  save() {
+    return {
+      freePages: this.freePages,
+      touchedRunMax: this.#touchedRunMax,
+      length: this.#length,
+      isFree: this.#isFree,
+      next: this.#next,
+      previous: this.#previous,
+      bins: this.#bins,
+    };
+  }
+
+  /** Pages of this chunk that were touched remain touched. */
+  restore(saved: StateOf<PageRuns>): void {
+    this.freePages = saved.freePages;
+    this.#leastFree = saved.freePages;
+    this.#touchedRunMax = saved.touchedRunMax;
+    this.#length.set(saved.length);
+    this.#isFree.set(saved.isFree);
+    this.#next.set(saved.next);
+    this.#previous.set(saved.previous);
+    this.#bins.set(saved.bins);
   }
 
   /** Packages the chunk's memory for reuse. */
@@ -260,6 +274,19 @@ export class PageRuns {
     this.#isFree[head] = 0;
     this.#isFree[head + length - 1] = 0;
   }
+}
+
+/** Returns the ranges of allocated pages in a chunk with these runs, including its page table. */
+export function takenRanges(chunk: number, { isFree, length }: StateOf<PageRuns>) {
+  const ranges: [start: number, end: number][] = [];
+  const pages = isFine(chunk) ? fineChunkPages : chunkPages;
+  for (let start = 0; start < pages;) {
+    const free = isFree.indexOf(1, start);
+    const end = free < 0 ? pages : free;
+    ranges.push([start, end]);
+    start = free < 0 ? pages : free + length[free];
+  }
+  return ranges;
 }
 
 export function runsOf(chunk: number, had: SpareChunk | undefined): PageRuns {

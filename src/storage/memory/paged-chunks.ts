@@ -9,13 +9,23 @@
  * Empty chunks are kept until `trim`, because new memory costs a page fault per page. A chunk
  * with many free pages is *renewed*, which returns them to the system (renewals.ts).
  */
+
 import { assert } from '../../common/base/assert.ts';
 import type { Arena } from './arena.ts';
 import { updateChunkHolders } from './chunk-holders.ts';
 import { newKernelChunk } from './kernel-memory.ts';
 import { copyTaken } from './new-memory.ts';
-import { chunkPages, isFine, type PageRuns, pageBytes, runsOf, tablePages } from './page-runs.ts';
+import {
+  chunkPages,
+  isFine,
+  type PageRuns,
+  pageBytes,
+  runsOf,
+  tablePages,
+  takenRanges,
+} from './page-runs.ts';
 import { pageTableOf, Renewals } from './renewals.ts';
+import type { StateOf } from './saved-state.ts';
 import type { SpareChunks } from './spare-chunks.ts';
 
 /** The kinds of paged chunks. */
@@ -187,16 +197,56 @@ export class PagedChunks {
     this.#arena.removeChunk(chunk, touched * pageBytes);
   }
 
+  save() {
+    const chunks = Array.from(this.#arena.memory, (memory, chunk) => {
+      if (memory === undefined) return null;
+      return { byteLength: memory.byteLength, runs: this.#runs[chunk]?.save() ?? null };
+    });
+    return {
+      chunks,
+      kinds: this.#kinds,
+      lastChunks: this.#lastChunks,
+      isFineFull: this.#isFineFull,
+      activePages: this.#activePages,
+      residentRunsMax: this.#residentRunsMax,
+    };
+  }
+
+  /** Replaces all chunks with `memory`, in which only the allocated pages have been written. */
+  restore(saved: StateOf<PagedChunks>, memory: Arena['memory']): void {
+    this.renewals.drop();
+    this.#arena.memory.forEach((had, chunk) => {
+      if (had !== undefined) this.#dropChunk(chunk, had);
+    });
+    saved.chunks.forEach((described, chunk) => {
+      if (described === null) return;
+      this.#arena.putChunk(chunk, memory[chunk]!);
+      if (described.runs === null) return;
+      const runs = runsOf(chunk, undefined);
+      runs.restore(described.runs);
+      for (const [start, end] of takenRanges(chunk, described.runs)) {
+        for (let page = start; page < end; page++) runs.touch(page);
+      }
+      while (this.#runs.length < chunk) this.#runs.push(undefined);
+      this.#runs[chunk] = runs;
+    });
+    this.#restoreTotals(saved);
+  }
+
   /** Copies the memory of all of the other arena's chunks, including those without pages. */
   become(other: PagedChunks): void {
     this.renewals.drop();
     const chunks = Math.max(this.#arena.memory.length, other.#arena.memory.length);
     for (let chunk = 0; chunk < chunks; chunk++) this.#copyChunk(chunk, other);
-    this.#kinds.set(other.#kinds);
-    this.#lastChunks.set(other.#lastChunks);
-    this.#isFineFull = other.#isFineFull;
-    this.#activePages = other.#activePages;
-    this.#residentRunsMax.set(other.#residentRunsMax);
+    this.#restoreTotals(other.save());
+  }
+
+  #restoreTotals(saved: StateOf<PagedChunks>): void {
+    this.#kinds.set(saved.kinds);
+    this.#lastChunks.set(saved.lastChunks);
+    this.#isFineFull = saved.isFineFull;
+    this.#activePages = saved.activePages;
+    this.#residentRunsMax.set(saved.residentRunsMax);
   }
 
   #copyChunk(chunk: number, other: PagedChunks): void {
@@ -224,7 +274,7 @@ export class PagedChunks {
     copyTaken(from, pageTableOf(other.#arena, chunk), this.#arena.bytesOf(chunk), (page) =>
       own.touch(page),
     );
-    own.become(runs);
+    own.restore(runs.save());
   }
 
   #dropChunk(chunk: number, { byteLength }: SharedArrayBuffer): void {
@@ -251,6 +301,6 @@ export class PagedChunks {
   }
 }
 
-function newMemory(kind: number): SharedArrayBuffer {
+export function newMemory(kind: number): SharedArrayBuffer {
   return kind === kernel ? newKernelChunk() : new SharedArrayBuffer(chunkBytes);
 }

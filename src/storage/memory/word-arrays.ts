@@ -1,16 +1,13 @@
 /** Growing and copying the arrays in which the allocator describes its slabs. */
 
-/**
- * Returns a copy of the first `count` values of `source`, in an array as long as `source`. Reuses
- * `target` if it has that length.
- */
+/** Returns an array of `length` values that starts with `source`. Reuses `target` if it fits. */
 export function copied(
-  source: Int32Array<ArrayBuffer>,
+  source: Int32Array,
   target: Int32Array<ArrayBuffer>,
-  count: number,
+  length: number,
 ): Int32Array<ArrayBuffer> {
-  const result = target.length === source.length ? target : new Int32Array(source.length);
-  result.set(source.subarray(0, count));
+  const result = target.length === length ? target : new Int32Array(length);
+  result.set(source);
   return result;
 }
 

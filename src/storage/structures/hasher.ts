@@ -2,7 +2,9 @@
  * The server's keyed hash function. Its secret key is chosen at random at start-up, so that clients
  * cannot force collisions.
  */
+
 import { halfSipHash } from '../../common/base/half-siphash.ts';
+import type { StateOf } from '../memory/saved-state.ts';
 
 export class Hasher {
   #key0: number;
@@ -55,10 +57,14 @@ export class Hasher {
     this.#knownBytes = undefined;
   }
 
-  /** Adopts the hash key of `other`, so that both hashers produce the same hashes. */
-  become(other: Hasher): void {
-    this.#key0 = other.#key0;
-    this.#key1 = other.#key1;
+  save() {
+    return [this.#key0, this.#key1];
+  }
+
+  /** Adopts the secret key of another hasher, so that both produce the same hashes. */
+  restore([key0, key1]: StateOf<Hasher>): void {
+    this.#key0 = key0;
+    this.#key1 = key1;
     this.forget();
   }
 }

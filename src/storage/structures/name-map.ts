@@ -37,7 +37,7 @@ export class NameMap {
 
   /** The map keeps the secret key that `hasher` has now. */
   constructor(hasher: Hasher, fields: number) {
-    this.#hasher.become(hasher);
+    this.#hasher.restore(hasher.save());
     this.#fields = fields;
     this.#rows = new IntRows(ownColumns + fields);
   }

@@ -11,7 +11,9 @@
  *     name can be appended to the form. Any other change converts the hash to a plain listpack
  *     first.
  */
+
 import type { Arena } from '../memory/arena.ts';
+import type { StateOf } from '../memory/saved-state.ts';
 import type { Element } from '../structures/element.ts';
 import { EntryBuffer } from '../structures/entry-buffer.ts';
 import { count as entryCount, find, headerBytes, nextAt, read } from '../structures/listpack.ts';
@@ -40,12 +42,12 @@ export class FilledForms {
     this.#forms = new Forms(arena, listpacks);
   }
 
-  /**
-   * Copies the form registry of `other`. Call this after copying the arena (data memory) of
-   * `other`.
-   */
-  become(other: FilledForms): void {
-    this.#forms.become(other.#forms);
+  save() {
+    return this.#forms.save();
+  }
+
+  restore(saved: StateOf<Forms>): void {
+    this.#forms.restore(saved);
   }
 
   /**

@@ -10,8 +10,10 @@
  * (2) A form is reference-counted and is freed with the last hash that uses it.
  * (3) A signature only selects a candidate form. The names are always compared.
  */
+
 import { bytesEqual } from '../../common/base/bytes.ts';
 import type { Arena } from '../memory/arena.ts';
+import type { StateOf } from '../memory/saved-state.ts';
 import { Element } from '../structures/element.ts';
 import { EntryBuffer } from '../structures/entry-buffer.ts';
 import {
@@ -219,12 +221,16 @@ export class Forms {
     return Math.round(bytes / arena.i32(form, formWords.users));
   }
 
-  /** Takes over the forms of `other`. This arena must already be a copy of the arena of `other`. */
-  become(other: Forms): void {
-    this.#signatures.set(other.#signatures);
-    this.#seen.set(other.#seen);
-    this.#forms.set(other.#forms);
-    this.#latest = other.#latest;
+  save() {
+    const latest = this.#latest;
+    return { signatures: this.#signatures, seen: this.#seen, forms: this.#forms, latest };
+  }
+
+  restore(saved: StateOf<Forms>): void {
+    this.#signatures.set(saved.signatures);
+    this.#seen.set(saved.seen);
+    this.#forms.set(saved.forms);
+    this.#latest = saved.latest;
   }
 
   /**

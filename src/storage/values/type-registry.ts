@@ -4,9 +4,11 @@
  * other type has a descriptor in `src/database/types/`, which is registered here when the process
  * or thread starts.
  */
+
 import { assert } from '../../common/base/assert.ts';
 import type { Digest } from '../../common/base/digest.ts';
 import type { Locator, Relocator, Walk } from '../memory/relocator.ts';
+import type { SavedState } from '../memory/saved-state.ts';
 import type { View } from '../memory/view.ts';
 import {
   encodingNames,
@@ -61,6 +63,9 @@ export interface TypeStore {
   dropBrokenLinks?(ref: number, db: KeyHolder): void;
   /** The root of the value's hash table, for DEBUG HTSTATS-KEY. */
   tableOf?(ref: number): number;
+  /** The state outside the arena on which the values depend; see `memory/saved-state.ts`. */
+  saveState?(): SavedState;
+  restoreState?(saved: SavedState): void;
 }
 
 /** The part of a database's interface that a `TypeStore` needs. */

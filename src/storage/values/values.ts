@@ -5,7 +5,9 @@
  * `ref` is always a key's record, the memory block that stores the key (value.ts). A collection's
  * record points to its root, the top-level block of its data structure.
  */
+
 import { unreachable } from '../../common/base/assert.ts';
+import type { StateOf } from '../memory/saved-state.ts';
 import { Listpacks } from '../structures/listpack-editor.ts';
 import { nodeCount } from '../structures/quicklist.ts';
 import { Quicklists } from '../structures/quicklist-editor.ts';
@@ -110,15 +112,28 @@ export class Values {
     return this.records.tagCounts[tag - firstTypeTag] > 0;
   }
 
-  /**
-   * Copies the state that `other` keeps outside its arena (the memory that holds all data). Call
-   * this after copying that arena.
-   */
-  become(other: Values): void {
-    this.hashes.forms.become(other.hashes.forms);
-    this.records.tagCounts.set(other.records.tagCounts);
-    this.streams.producers.size = other.streams.producers.size;
-    this.streams.groups.namelessConsumers = other.streams.groups.namelessConsumers;
+  /** Returns the state that the values keep outside the arena. */
+  save() {
+    const stores = this.#stores.flatMap((store, index) =>
+      store.saveState === undefined ? [] : [{ index, state: store.saveState() }],
+    );
+    return {
+      forms: this.hashes.forms.save(),
+      tagCounts: this.records.tagCounts,
+      producers: this.streams.producers.size,
+      namelessConsumers: this.streams.groups.namelessConsumers,
+      stores,
+    };
+  }
+
+  restore(saved: StateOf<Values>): void {
+    this.hashes.forms.restore(saved.forms);
+    this.records.tagCounts.set(saved.tagCounts);
+    this.streams.producers.size = saved.producers;
+    this.streams.groups.namelessConsumers = saved.namelessConsumers;
+    for (const { index, state } of saved.stores) {
+      this.#store((firstTypeTag + index) as TypeTag).restoreState!(state);
+    }
   }
 
   /** Frees a record with its whole value. */

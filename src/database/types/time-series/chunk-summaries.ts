@@ -21,6 +21,12 @@ const entriesMax = 50_000;
 /** Shared by all servers in the process, because one server can take over the memory of another. */
 let lastStamp = 0;
 
+/** The chunks of a restart image have the stamps of another process, which must not recur. */
+export function stampsAfter(stamp: number): number {
+  lastStamp = Math.max(lastStamp, stamp);
+  return lastStamp;
+}
+
 export class ChunkSummaries {
   readonly #series: Series;
   readonly #byChunk = new Map<number, Entry>();

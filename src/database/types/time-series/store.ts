@@ -3,6 +3,7 @@
  * and defragmenting a value. `layout.ts` describes the blocks of memory that make up a series,
  * starting from its root block.
  */
+
 import { latin1Bytes } from '../../../common/base/bytes.ts';
 import { keySlot } from '../../../common/base/crc16.ts';
 import type { Digest } from '../../../common/base/digest.ts';
@@ -10,6 +11,7 @@ import type { Arena } from '../../../storage/memory/arena.ts';
 import type { Locator, Relocator, Walk } from '../../../storage/memory/relocator.ts';
 import type { KeyHolder, TypeStore } from '../../../storage/values/type-registry.ts';
 import { rootOf } from '../../../storage/values/value.ts';
+import { stampsAfter } from './chunk-summaries.ts';
 import { Compactor } from './compaction.ts';
 import type { LabelIndex } from './label-index.ts';
 import {
@@ -51,6 +53,14 @@ export class TimeSeriesStore implements TypeStore {
     this.#arena = arena;
     this.series = new Series(arena);
     this.compactor = new Compactor(this.series);
+  }
+
+  saveState(): number {
+    return stampsAfter(0);
+  }
+
+  restoreState(stamp: number): void {
+    stampsAfter(stamp);
   }
 
   length(ref: number): number {

@@ -23,6 +23,14 @@ export class VectorSetStore implements TypeStore {
     this.vectorSets = new VectorSets(host);
   }
 
+  saveState(): number {
+    return this.vectorSets.created;
+  }
+
+  restoreState(created: number): void {
+    this.vectorSets.created = created;
+  }
+
   length(ref: number): number {
     return this.vectorSets.fact(ref, vectorWords.count);
   }

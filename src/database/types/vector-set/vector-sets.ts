@@ -55,6 +55,8 @@ export interface VectorSetShape {
 const mixer = 0x9e3779b1;
 
 export class VectorSets {
+  /** The number of sets that were created, which is the next `vset-uid`. */
+  created = 0;
   readonly search: GraphSearch;
   readonly #editor: GraphEditor;
   readonly #nodes: Nodes;
@@ -64,7 +66,6 @@ export class VectorSets {
   readonly #trees: OrderedTrees;
   readonly #inOrder: TreeCursor;
   readonly #name = new Element();
-  #created = 0;
 
   constructor({ arena, hasher, tables }: ValueHost) {
     this.#arena = arena;
@@ -88,7 +89,7 @@ export class VectorSets {
     arena.setI32(root, vectorWords.order, this.#trees.create());
     const format = quantizedFormats[quantization];
     this.#nodes.createGraph(root, { format, dimension, degree, ownerWords });
-    arena.setI32(root, vectorWords.id, this.#created++);
+    arena.setI32(root, vectorWords.id, this.created++);
     return root;
   }
 
