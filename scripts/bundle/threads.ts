@@ -8,10 +8,12 @@
  * (2) The programs have no `import()`, for which esbuild would turn the modules' constants into
  *     variables.
  */
+
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { hashOfSources } from '../../src/platforms/node/build-id.ts';
 import { deferredImports, withoutTypeCommands } from './deferred.ts';
 import { plainPrivateNames } from './private-names.ts';
 
@@ -45,6 +47,7 @@ export async function threadPrograms(sources: string, options: BuildOptions): Pr
       ...options,
       workerData: { ...options.workerData, program },
     });
+    export const buildId = () => ${JSON.stringify(hashOfSources(join(sources, '..')))};
     export const mountHelperArguments = () => ['-e', "${processBootstrap}", '${helper}'];
     export const startWorker = (options) => start(options, '${worker}');
     export const startIoThread = (options) => start(options, '${io}');

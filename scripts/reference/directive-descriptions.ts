@@ -127,6 +127,10 @@ export const ownDirectives: Descriptions = {
     'With `yes`, the I/O threads set by `io-threads` are used only under load. With `no`, the threads serve all clients from start-up.',
   'network-backend':
     'Selects the mechanism that reads from and writes to sockets. `io_uring` and `aio` need Linux and Node.js. The server tries `io_uring`, `aio` and `libuv` in that order, starting with the backend that this directive names. `multiplexing_api` in INFO names the backend in use. Only `libuv` works without the experimental FFI module of Node.js.',
+  'restart-image':
+    'Whether the server keeps a [restart image](../operations/persistence.md#the-restart-image), a disposable file that makes the next start faster.',
+  'restart-image-min-size':
+    'The size of the data in memory below which no [restart image](../operations/persistence.md#the-restart-image) is written.',
   'snapshot-write-pacing':
     'Whether the server slows writes while a snapshot runs [near the memory limit](../operations/persistence.md#near-the-memory-limit). With `no`, writes never wait, and the snapshot is cancelled if memory runs out. A replica never slows writes.',
   'rdb-listpack-backlen':

@@ -19,6 +19,7 @@ export function debugReload(server: () => Server): Handler {
     }
     const { backups, log, platform, raft, saving, scripting } = server();
     backups.interrupt('DEBUG RELOAD');
+    server().engine.propagation.omissions++;
     const error = withOwnFile(server(), () => {
       if (!savesNot && saving.save() !== undefined) return 'ERR';
       if (!keepsData) {

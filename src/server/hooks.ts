@@ -15,6 +15,7 @@ export function installHooks(server: Server): void {
   engine.flushing = {
     begins: () => {
       saving.cancel();
+      server.images.cancel();
       // Cancel a running full sync. The replicas reconnect and sync the data that is left.
       if (snapshots.running === 'replicas') snapshots.cancel();
       // Restart a running AOF rewrite. Otherwise its snapshot would copy every memory page that the

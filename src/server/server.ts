@@ -45,6 +45,7 @@ import { filesPerNode } from './open-files.ts';
 import { ServerAof } from './persistence/append-only.ts';
 import { PreviousData } from './persistence/previous-data.ts';
 import { rdbFormat } from './persistence/rdb-format.ts';
+import { RestartImages } from './persistence/restart-images.ts';
 import { Saving } from './persistence/saving.ts';
 import { WritePace } from './persistence/write-pace.ts';
 import { type Peers, Runtime, type RuntimeOptions } from './runtime.ts';
@@ -69,6 +70,7 @@ export class Server extends Runtime {
   readonly feed = new ChangeFeed();
   readonly saving: Saving;
   readonly directory: DataDirectory = new DataDirectory(this);
+  readonly images: RestartImages = new RestartImages(this);
   readonly previousData: PreviousData = new PreviousData(this);
   readonly replication: Replication;
   readonly shutdown: Shutdown;

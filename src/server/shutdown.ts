@@ -244,6 +244,7 @@ export class Shutdown {
     const save = (): void => {
       // The Raft log has everything that an unfinished snapshot would have had.
       if (snapshots.running === 'raft') snapshots.cancel();
+      this.#server.images.cancel();
       saving.whenIdle(() => snapshots.whenIdle(() => this.#save(options)));
     };
     awaitSnapshot(this.#server, (waitedMs) => backups.finish(save, waitedMs));
@@ -313,6 +314,7 @@ export class Shutdown {
    */
   #save({ force, nosave, save }: ShutdownOptions): void {
     const { aof, config, dataFiles, engine, log, replication, saving } = this.#server;
+    const writeImage = this.#server.images.prepareLast(!nosave);
     replication.savedPosition.writeFinalResumePoint();
     if (aof.log.state !== 'off') aof.log.flushNow();
     const wants = save || (!nosave && replication.hasData && config.savePoints().length > 0);
@@ -324,7 +326,7 @@ export class Shutdown {
       const keepsWrites =
         config.integer('repl-sync-replicas') > 0 ||
         config.enumeration('replica-on-rollback') === 'refuse';
-      this.#exit(choosesFiles && !keepsWrites ? 'nosave' : 'unsaved');
+      this.#exit(choosesFiles && !keepsWrites ? 'nosave' : 'unsaved', writeImage);
       return;
     }
     log.write('notice', 'Saving the final RDB snapshot before exiting.');
@@ -336,19 +338,21 @@ export class Shutdown {
       } else {
         replication.savedPosition.tailFile.save();
       }
-      if (failed === undefined) this.#exit('saved');
-      else if (force) this.#exit('unsaved');
+      if (failed === undefined) this.#exit('saved', writeImage);
+      else if (force) this.#exit('unsaved', writeImage);
       else this.#stay();
     });
   }
 
-  #exit(how: RunEnd): void {
+  #exit(how: RunEnd, writeImage: (hasSavedRdb: boolean) => void): void {
     const { aof, log, platform, replication } = this.#server;
     const { hasFailed } = aof;
     const hasAofFailed = hasFailed && aof.log.state === 'on';
     // Such an AOF may lack writes although nobody has edited it.
     replication.ownFiles.exiting(hasAofFailed && how !== 'nosave' ? 'crash' : how);
     replication.ledger.exiting();
+    // The files and their record are complete, so a kill from now on costs only the image.
+    writeImage(how === 'saved');
     this.#removePidFile();
     this.#closeListeners();
     aof.log.lock.release();

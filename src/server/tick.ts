@@ -86,6 +86,7 @@ function runTick(server: Server): void {
   // Another server may be using the directory, and backing up newer data.
   if (server.aof.log.loss === undefined) server.backups.tick();
   fullSyncs.afterOtherSnapshots();
+  server.images.tick();
   server.replication.tick();
   metrics.cronUs += engine.monotonicUs() - startUs;
 }

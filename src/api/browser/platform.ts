@@ -35,6 +35,8 @@ export function browserPlatform(
     log: { toFile: () => undefined, write: logged },
     host: Object.assign(simulated.host, unmeasuredHost, { exit: exited }),
     beacon: undefined,
+    // The disk is in memory.
+    buildId: undefined,
     warn: (message) => console.warn(message),
   };
 }

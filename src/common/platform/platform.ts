@@ -45,6 +45,11 @@ export interface Platform {
   readonly loadModule?: ModuleLoader;
   /** Warns a module's author, who may not see the log of an embedded server. */
   readonly warn?: (message: string) => void;
+  /**
+   * Identifies the running code, which alone can read its restart images. Without an ID, none are
+   * used.
+   */
+  readonly buildId?: (() => string | undefined) | undefined;
   /** Used only by the console. */
   readonly packageFiles?: PackageFiles;
 }

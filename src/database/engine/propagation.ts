@@ -10,6 +10,8 @@ import type { Feed, FeedPart } from './feed.ts';
 type PropagationEngine = Pick<Engine, 'context' | 'fed' | 'feed' | 'running'>;
 
 export class Propagation {
+  /** Counts the commands that may have changed data without the AOF getting the change. */
+  omissions = 0;
   readonly #engine: PropagationEngine;
   /** True if the running handler has said what to propagate. */
   #isReplaced = false;

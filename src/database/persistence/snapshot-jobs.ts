@@ -59,7 +59,8 @@ export interface Snapshot {
 }
 
 /** What the snapshot is for. */
-export type SnapshotPurpose = 'rdb' | 'aof' | 'replicas' | 'slots' | 'previous' | 'backup' | 'raft';
+export type SnapshotPurpose =
+  'rdb' | 'aof' | 'replicas' | 'slots' | 'previous' | 'backup' | 'raft' | 'image';
 
 /** How a job ended. For a completed job, `reports` holds the messages that the job sent. */
 export type SnapshotOutcome =

@@ -200,6 +200,7 @@ export class ScriptCalls {
       callInside(engine, this.session, command, request);
       return;
     }
+    if (followers !== propagationTargets.log && command.isWrite) engine.propagation.omissions++;
     if (followers === propagationTargets.none) engine.feed = undefined;
     else engine.feed = feed?.part(followers === propagationTargets.log ? 'log' : 'replicas');
     try {

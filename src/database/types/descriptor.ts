@@ -8,6 +8,7 @@
  */
 
 import type { AuxiliaryKind } from '../../storage/keyspace/auxiliary.ts';
+import type { SavedState } from '../../storage/memory/saved-state.ts';
 import type { StoredType } from '../../storage/values/type-registry.ts';
 import type { CommandDefinition, CommandRows } from '../engine/command.ts';
 import type { CommandDoc } from '../engine/command-doc.ts';
@@ -49,6 +50,16 @@ export interface TypeImplementation
    * states has been created or, if it has none, its store.
    */
   work?(engine: Engine, isOver?: () => boolean): boolean;
+  readonly derived?: DerivedState;
+}
+
+/** What a type derives from the keys. A restart image holds it, so that it need not be rebuilt. */
+export interface DerivedState {
+  /** The approximate size of what `save` would return, or 0 if there is nothing to save. */
+  bytes(engine: Engine): number;
+  save(engine: Engine): SavedState;
+  /** Called when the keys and the auxiliary state are loaded. It may ignore the state. */
+  restore(engine: Engine, saved: SavedState): void;
 }
 
 /** The `redisTypeNumber` of every type that Redis implements in a module. */

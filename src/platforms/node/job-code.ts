@@ -1,11 +1,13 @@
 /**
- * Locates the code for worker threads, using paths relative to this file.
+ * Locates and identifies the code for worker threads, using paths relative to this file.
  *
  * A bundle has no separate files for that code. `scripts/bundle/threads.ts` therefore replaces this
  * module with versions that have the same exports and embed the code.
  */
+
 import { join } from 'node:path';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
+import { hashOfSources } from './build-id.ts';
 
 /** Starts a thread that runs `worker.ts`. */
 export function startWorker(options: WorkerOptions): Worker {
@@ -30,6 +32,14 @@ export function startAwsThread(options: WorkerOptions): Worker {
 /** Returns the arguments with which Node runs `mount/helper-main.ts`. */
 export function mountHelperArguments(): string[] {
   return [join(import.meta.dirname, './mount/helper-main.ts')];
+}
+
+let known: { readonly id: string | undefined } | undefined;
+
+/** Returns undefined if a source has changed since the process may have loaded it. */
+export function buildId(): string | undefined {
+  known ??= { id: hashOfSources(join(import.meta.dirname, '../../..'), performance.timeOrigin) };
+  return known.id;
 }
 
 /** Imports the module that a `JobKind` names. */

@@ -13,6 +13,7 @@ import { attemptVoid } from './failures.ts';
 import { heldFiles, noHeldFiles } from './held-files.ts';
 import { nodeHost } from './host.ts';
 import { nodeHttp } from './http/server.ts';
+import { buildId } from './job-code.ts';
 import { nodeLocks } from './locks/locks.ts';
 import { nodeLog } from './log.ts';
 import * as deferredLoader from './module-loader.ts';
@@ -75,6 +76,7 @@ export function nodePlatform(
     loadModule: (path) => deferredLoader.nodeModuleLoader(path),
     warn: (message) => process.emitWarning(message, 'StarlingWarning'),
     encryption: nodeEncryption,
+    buildId,
     packageFiles: nodePackageFiles,
   };
 }

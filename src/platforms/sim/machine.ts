@@ -173,6 +173,7 @@ export class Machine {
       log: new SimLog(simProcess),
       host,
       beacon: this.#beacon,
+      buildId: () => 'simulated',
     };
   }
 

@@ -25,6 +25,7 @@ const uncreated = 'the first rewrite has failed. Check the server logs';
 
 export class ServerAof {
   readonly log: AppendOnlyLog;
+  readonly bases: SnapshotBases;
   readonly rewrite: LogRewrite;
   /** If set, CONFIG SET cannot turn the AOF off, and gives this reason. */
   whyRequired: string | undefined;
@@ -38,7 +39,8 @@ export class ServerAof {
 
   constructor(server: Server) {
     this.#server = server;
-    const host = rewriteHostOf(server, () => this.#guardWrites());
+    this.bases = new SnapshotBases(server);
+    const host = rewriteHostOf(server, this.bases, () => this.#guardWrites());
     this.log = new AppendOnlyLog(host);
     this.rewrite = new LogRewrite(host, this.log);
     this.#switched = { log: this.log, rewrite: this.rewrite, host };
@@ -165,12 +167,11 @@ export class ServerAof {
   }
 }
 
-function rewriteHostOf(server: Server, guardWrites: () => void): RewriteHost {
+function rewriteHostOf(server: Server, bases: SnapshotBases, guardWrites: () => void): RewriteHost {
   const { config, engine, loading, platform } = server;
   const { clock, host } = platform;
   const { disk } = server.directory;
   const { feed } = server;
-  const bases = new SnapshotBases(server);
   return {
     bases,
     clock,

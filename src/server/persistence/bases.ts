@@ -3,6 +3,7 @@
 import type { Failure } from '../../common/platform/failure.ts';
 import type { BaseCommandsOptions } from '../../database/persistence/aof/base-commands.ts';
 import type { BaseForm, BaseWriter } from '../../database/persistence/aof/rewrite.ts';
+import type { RdbWriterOptions } from '../../database/persistence/rdb/rdb-writer.ts';
 import type { RdbFilePlan } from '../../database/persistence/rdb-file.ts';
 import { lackOfMemory, rootsOf } from '../../database/persistence/snapshot-jobs.ts';
 import type { Server } from '../server.ts';
@@ -54,23 +55,34 @@ export class SnapshotBases implements BaseWriter {
     return failed;
   }
 
-  #plan(path: string, form: BaseForm): RdbFilePlan {
-    const { config, engine, platform } = this.#server;
+  /** The options for a base that is taken now. */
+  rdbFormat(): RdbWriterOptions {
+    this.#recordEmptyStream();
+    return rdbFormat(this.#server, 'base');
+  }
+
+  /** `recordAncestors` omits an empty stream, but the replicas know their data by its ID. */
+  #recordEmptyStream(): void {
     const { divergence, id, offset, replicas } = this.#server.replication;
-    // `recordAncestors` omits an empty stream, but the replicas know their data by its ID.
     if (offset === 0 && replicas.count > 0) divergence.ancestors.add(id, 0);
+  }
+
+  #plan(path: string, form: BaseForm): RdbFilePlan {
+    const { config, engine, images, platform } = this.#server;
+    images.baseBegins();
     return {
       directory: platform.host.currentDirectory(),
       temporary: path,
       target: path,
       databases: rootsOf(engine.keyspace),
-      format: form === 'rdb' ? rdbFormat(this.#server, 'base') : this.#commandsFormat(),
+      format: form === 'rdb' ? this.rdbFormat() : this.#commandsFormat(),
       syncsOften: config.bool('aof-rewrite-incremental-fsync'),
     };
   }
 
   #commandsFormat(): BaseCommandsOptions {
     const { config, engine, replication } = this.#server;
+    this.#recordEmptyStream();
     replication.recordAncestors();
     const isStamped = config.bool('aof-timestamp-enabled');
     return {

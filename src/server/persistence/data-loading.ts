@@ -11,11 +11,14 @@
 
 import { assert } from '../../common/base/assert.ts';
 import { type Done, Failure, failure } from '../../common/platform/failure.ts';
+import type { Shortcut } from '../../database/persistence/aof/loader.ts';
 import { loadOptions } from '../../database/persistence/load-options.ts';
+import type { RdbReaderOptions } from '../../database/persistence/rdb/rdb-reader.ts';
 import { type ArrivingFile, RdbLoad } from '../../database/persistence/rdb-load.ts';
 import { loadInSlices } from '../../database/persistence/sliced-load.ts';
 import type { Server } from '../server.ts';
 import { always, fatal, runSteps } from '../steps.ts';
+import { loadImage } from './image-loading.ts';
 import { smallBytesMax } from './saving.ts';
 
 const unloadable = 'Fatal error loading the DB, check server logs. Exiting.';
@@ -29,16 +32,10 @@ export interface RdbLoadOptions {
   readonly arriving?: ArrivingFile | undefined;
 }
 
-/** Opens the RDB file. Returns undefined if it does not exist. */
-function openRdb(
-  server: Server,
-  { arriving, replaces, starts }: RdbLoadOptions,
-): RdbLoad | Failure | undefined {
-  const { config, directory, loading, log } = server;
-  const name = config.text('dbfilename');
-  if (!replaces) server.replication.divergence.become([]);
+function rdbOptions(server: Server, { replaces, starts }: RdbLoadOptions): RdbReaderOptions {
+  const { config, loading } = server;
   const common = loadOptions(server);
-  const options = {
+  return {
     ...common,
     // A Raft member deletes a key only through the log.
     dropsExpired: config.replicaOf() === undefined && server.raft === undefined,
@@ -53,6 +50,15 @@ function openRdb(
         server.replication.savedPosition.expiredKeySkipped(database, key.slice(start, end));
     },
   };
+}
+
+/** Opens the RDB file. Returns undefined if it does not exist. */
+function openRdb(server: Server, how: RdbLoadOptions): RdbLoad | Failure | undefined {
+  const { config, directory, loading, log } = server;
+  const { arriving } = how;
+  const name = config.text('dbfilename');
+  if (!how.replaces) server.replication.divergence.become([]);
+  const options = rdbOptions(server, how);
   const { disk, rdbPath } = directory;
   const opened =
     arriving === undefined
@@ -110,6 +116,7 @@ export function loadOwnFiles(server: Server, done: Done<undefined>, arriving?: A
       always(() => dataFiles.loaded()),
       (next) => (lacksAof ? createLog(server, next) : next(undefined)),
       always(() => aof.log.deleteHistoryNow()),
+      always(() => (raft === undefined ? server.images.start() : server.images.release())),
       () => done(undefined),
     ],
     done,
@@ -142,6 +149,10 @@ function logSource({ engine, log }: Server, path: string | undefined): void {
 function loadLog(server: Server, done: Done<undefined>): void {
   const { log } = server.aof;
   const secondsPassed = stopwatch(server);
+  const shortcut: Shortcut = (loaded) =>
+    loadImage(server, { kind: 'aof', options: loadOptions(server) }, (anchor) =>
+      loaded(anchor?.mark),
+    );
   log.load((found) => {
     if (found instanceof Failure) {
       done(found);
@@ -163,29 +174,41 @@ function loadLog(server: Server, done: Done<undefined>): void {
       server.backups.recall();
     }
     done(undefined);
-  });
+  }, shortcut);
 }
 
 function loadSnapshot(server: Server, done: Done<undefined>, arriving?: ArrivingFile): void {
   const secondsPassed = stopwatch(server);
-  const load = openRdb(server, { replaces: false, starts: true, arriving });
+  const how = { replaces: false, starts: true, arriving };
+  const load = openRdb(server, how);
   if (load === undefined) logSource(server, undefined);
   if (load === undefined || load instanceof Failure) {
     done(load && fatal(unloadable));
     return;
   }
   assert(server.engine.isLoading, 'loading: clients see no data between slices');
-  loadInSlices(server, load, {
-    done(outcome) {
-      if (outcome !== 'done') {
-        done(failureOf(server, load));
-        return;
-      }
-      server.replication.savedPosition.rdbLoaded();
-      server.log.write('notice', `DB loaded from disk: ${secondsPassed()} seconds`, 'life');
-      logSource(server, arriving?.path ?? server.directory.rdbPath);
-      done(undefined);
-    },
+  const loaded = (): void => {
+    server.replication.savedPosition.rdbLoaded();
+    server.log.write('notice', `DB loaded from disk: ${secondsPassed()} seconds`, 'life');
+    logSource(server, arriving?.path ?? server.directory.rdbPath);
+    done(undefined);
+  };
+  const parse = (): void =>
+    loadInSlices(server, load, {
+      done: (outcome) => (outcome === 'done' ? loaded() : done(failureOf(server, load))),
+    });
+  if (arriving !== undefined) {
+    parse();
+    return;
+  }
+  loadImage(server, { kind: 'rdb', options: rdbOptions(server, how) }, (anchor) => {
+    if (anchor === undefined) {
+      parse();
+      return;
+    }
+    load.abandon();
+    server.loading.end();
+    loaded();
   });
 }
 

@@ -122,6 +122,10 @@ export class WritePace {
     const { budget, progress } = this.#job;
     const { log, snapshots } = this.#server;
     const verdict = budget.judge(this.#read(progress));
+    if (snapshots.running === 'image' && (verdict === 'cancel' || verdict === 'wait')) {
+      snapshots.cancel();
+      return;
+    }
     if (verdict === 'cancel') {
       this.cancellations++;
       snapshots.cancelForMemory();

@@ -107,6 +107,21 @@ export class PageReader {
   }
 
   /**
+   * Copies bytes [start, end) of a chunk to the start of `target`. Both are multiples of 8. The
+   * bytes are not read again, so they can then change without being copied.
+   */
+  takeRange(chunk: number, start: number, end: number, target: Memory): void {
+    const source = this.#chunk(chunk << chunkShift);
+    copyLongs(source, start >>> 3, end >>> 3, target, 0);
+    this.#order();
+    this.#correctLongs(source, start >>> 3, end >>> 3, target, 0);
+    // A large block with a chunk of its own can reach beyond the bitmap.
+    const shift = 4 - fineness(chunk << chunkShift);
+    const last = Math.min(chunkUnitMask, (end >>> shift) - 1);
+    if (start >>> shift <= last) source.passed.add(start >>> shift, last);
+  }
+
+  /**
    * Copies up to `preparedMax` blocks of at most a page each, one after another. Their cache misses
    * overlap, adjacent blocks are copied together, and all share one fence.
    */
@@ -155,9 +170,17 @@ export class PageReader {
 
   /** Patches `target` with the saved copies of lines that changed since the snapshot began. */
   #correct(ref: number, size: number, target: Memory, at: number): void {
-    const { copyOf } = this.#chunk(ref);
     const start = ((ref & chunkUnitMask) << 1) >>> fineness(ref);
-    const end = start + (size >>> 3);
+    this.#correctLongs(this.#chunk(ref), start, start + (size >>> 3), target, at);
+  }
+
+  #correctLongs(
+    { copyOf }: ReadChunk,
+    start: number,
+    end: number,
+    target: Memory,
+    at: number,
+  ): void {
     for (let from = start; from < end;) {
       if (copyOf[from >>> (pageShift - 3)] <= this.#firstCopy) {
         from = (from | (pageLongs - 1)) + 1;

@@ -13,7 +13,9 @@
  */
 import { assert } from '../../common/base/assert.ts';
 import { Arena } from './arena.ts';
-import { pageBytes, pageOf } from './page-runs.ts';
+import { chunkPages, pageBytes, pageOf, tablePages, takenRanges } from './page-runs.ts';
+import { pageTableOf } from './renewals.ts';
+import { classBytes, slabPagesFor } from './size-classes.ts';
 
 const redZoneBytes = 16;
 const fresh = 0xa5;
@@ -246,4 +248,38 @@ export function evacuateAll({ compaction, memory }: Arena): void {
   for (const chunk of memory.keys()) {
     for (const { slab } of compaction.slabsIn(chunk)) compaction.evacuate(slab);
   }
+}
+
+/** Fails unless the free lists, the page tables and the totals of an arena agree. */
+export function checkArena(arena: Arena): void {
+  const state = arena.save();
+  let usedBytes = state.ownChunks.reduce((sum, [, size]) => sum + size, 0);
+  let pages = 0;
+  state.paged.chunks.forEach((described, chunk) => {
+    if (!described?.runs) return;
+    const table = pageTableOf(arena, chunk);
+    for (const [start, end] of takenRanges(chunk, described.runs)) {
+      for (let page = Math.max(start, tablePages); page < end;) {
+        const slab = state.slabOf[chunk * chunkPages + page];
+        const size = slab < 0 ? -table[page] * pageBytes : classBytes[state.slabClass[slab]];
+        assert(size > 0, 'check: an allocated page belongs to a slab or a run');
+        assert(slab < 0 || table[page] === 1 + state.slabClass[slab], 'check: the page table');
+        const length = slab < 0 ? size / pageBytes : slabPagesFor(size);
+        usedBytes += size * (slab < 0 ? 1 : state.slabUsed[slab]);
+        pages += length;
+        page += length;
+      }
+    }
+  });
+  assert(usedBytes === state.usedBytes, 'check: usedBytes is the size of all blocks');
+  assert(pages === state.paged.activePages, 'check: the allocated pages are counted');
+  state.slabList.forEach((list, slab) => {
+    if (list < 0) return;
+    let ref = state.slabFree[slab];
+    for (let left = state.slabFresh[slab] - state.slabUsed[slab]; left > 0; left--) {
+      assert(state.slabOf[pageOf(ref)] === slab, 'check: a free list stays in its slab');
+      ref = Arena.prototype.i32.call(arena, ref, 0);
+    }
+    assert(ref === 0, 'check: a free list has the blocks that are not in use');
+  });
 }

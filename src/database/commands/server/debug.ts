@@ -180,6 +180,7 @@ function populate(ctx: Context): void {
   }
   const prefix = args.count === 3 ? 'key' : untilNul(args.text(3));
   requireRoom(ctx, 2 * size);
+  if (!engine.mode.hasExactReplicas) engine.propagation.omissions++;
   const text = new TextBytes(size);
   for (let i = 0; i < count; i++) {
     requireRoom(ctx, size);

@@ -405,6 +405,7 @@ const hiddenLines = [
   ...newest.trim().split('\n'),
   'previous-data-copies 3',
   'rdb-expansion-limit 1073741824',
+  'restart-image-min-size 33554432',
   'rdb-listpack-backlen auto',
   ...hidden.trim().split('\n'),
   ...valkey.trim().split('\n'),
@@ -469,6 +470,7 @@ repl-sync-replicas 0
 repl-sync-timeout-ms 10000
 replica-on-rollback auto
 reported-redis-version ${redisVersion}
+restart-image yes
 scheduler-slice-us 1000
 snapshot-write-pacing yes
 warm-up yes

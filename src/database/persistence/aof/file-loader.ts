@@ -112,6 +112,14 @@ export class FileLoader {
     return this.#replay;
   }
 
+  /** Makes `run` start at the end of this prefix. */
+  skip(prefix: PrefixCrc): void {
+    this.#position = prefix.end;
+    this.#crc = Object.assign(new Crc64(), { lo: prefix.lo, hi: prefix.hi });
+    this.prefixes.push(prefix);
+    this.#replay = this.#replayFrom(prefix.end);
+  }
+
   run(): void {
     const { clock, disk } = this.#host;
     const file = disk.openNow(this.#path, 'read');

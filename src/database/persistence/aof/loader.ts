@@ -8,10 +8,12 @@
  * (3) Only a resume point in the first incremental file counts, and only if no data follows. A
  *     power failure may have removed the end of an earlier file without leaving a trace.
  */
+
 import { assert } from '../../../common/base/assert.ts';
 import { Crc64 } from '../../../common/base/crc64.ts';
-import { checksumBase, checksumRange } from './file-checksum.ts';
+import { checksumBase, checksumRange, type PrefixCrc } from './file-checksum.ts';
 import { FileLoader, type FileOutcome, type LoaderHost, lengthUnknown } from './file-loader.ts';
+import type { LogMark } from './log-mark.ts';
 import { emptinessError, type LogFile, loadedFiles, type Manifest } from './manifest.ts';
 import { contentsChecksum, type ResumePoint } from './resume-point.ts';
 
@@ -28,6 +30,9 @@ export interface Loaded {
   /** The checksum of the incremental file, unless there are several. */
   readonly incrementCrc: Crc64 | undefined;
 }
+
+/** Obtains the data up to a mark from elsewhere. Passes undefined if it has loaded nothing. */
+export type Shortcut = (done: (mark: LogMark | undefined) => void) => void;
 
 export class LogLoader {
   readonly #host: LoaderHost;
@@ -55,7 +60,7 @@ export class LogLoader {
     this.#done = done;
   }
 
-  run(): void {
+  run(shortcut: Shortcut = (done) => done(undefined)): void {
     const { clock, loading } = this.#host;
     if (this.#files.length === 0) this.#outcome = 'none';
     else if (!this.#measure()) this.#outcome = 'failed';
@@ -66,7 +71,17 @@ export class LogLoader {
     }
     assert(this.#sizes.length === this.#files.length, 'AOF: every listed file exists');
     loading.begin(this.#totalBytes);
-    this.#load(0);
+    shortcut((mark) => {
+      if (mark === undefined) {
+        this.#load(0);
+        return;
+      }
+      const path = `${this.#directory}/${this.#files[1].name}`;
+      this.#baseChecksum = mark.baseChecksum;
+      loading.loadedBytes = this.#sizes[0] + mark.prefix.end;
+      loading.cuts = mark.cuts.map((cut) => ({ ...cut, path }));
+      this.#load(1, mark.prefix);
+    });
   }
 
   /** Reads the size of each file. Returns false if one is missing, inaccessible or emptied. */
@@ -93,7 +108,7 @@ export class LogLoader {
     return this.#sizes.reduce((sum, size) => sum + size, 0);
   }
 
-  #load(index: number): void {
+  #load(index: number, skipped?: PrefixCrc): void {
     const file = this.#files[index];
     if (file === undefined) {
       this.#finish();
@@ -126,6 +141,7 @@ export class LogLoader {
         this.#load(index + 1);
       });
     });
+    if (skipped !== undefined) loader.skip(skipped);
     loader.run();
   }
 

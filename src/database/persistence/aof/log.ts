@@ -24,13 +24,15 @@ import { answerAgeUsMax, type Locks } from '../../../common/platform/locks.ts';
 import type { ChangeFeed } from '../../engine/feed.ts';
 import { FeedStream } from '../../engine/feed.ts';
 import type { Publication, PublishFailure } from '../directory/publish.ts';
+import type { LogCut } from '../loading.ts';
 import { AofDirectory } from './directory.ts';
 import { probeDisk } from './disk-probe.ts';
 import { checksumBase } from './file-checksum.ts';
 import { type LoaderHost, lengthUnknown } from './file-loader.ts';
 import { FileWatch } from './file-watch.ts';
-import { type Loaded, LogLoader } from './loader.ts';
+import { type Loaded, LogLoader, type Shortcut } from './loader.ts';
 import { AofLock } from './lock.ts';
+import { type LogMark, verifyMark } from './log-mark.ts';
 import {
   emptyManifest,
   isEmpty,
@@ -42,6 +44,7 @@ import {
   withOldLogAsBase,
   withoutHistory,
 } from './manifest.ts';
+import { cutsMax } from './replay.ts';
 import { type ResumePoint, ResumePointWriter } from './resume-point.ts';
 import { LogWriter, type WriterHost } from './writer.ts';
 
@@ -95,6 +98,8 @@ export class AppendOnlyLog {
   readonly #resumePoints: ResumePointWriter;
   /** Changes whenever a checksum of the base that is being computed becomes obsolete. */
   #generation = 0;
+  /** The latest `#CUT` annotations in the current file, which a mark has to list. */
+  #cuts: Omit<LogCut, 'path'>[] = [];
   #isFed = false;
   #isProbing = false;
   #probedUs = 0;
@@ -141,7 +146,7 @@ export class AppendOnlyLog {
   }
 
   /** Loads the files in the manifest. */
-  load(done: Done<Loaded>): void {
+  load(done: Done<Loaded>, shortcut?: Shortcut): void {
     const { directory } = this;
     if (!isEmpty(this.manifest)) this.lock.excludeEarlierHolder();
     const isUpgrade = this.#isUpgrade();
@@ -154,11 +159,13 @@ export class AppendOnlyLog {
         this.writer.logBytes = loaded.totalBytes;
         this.baseBytes = loaded.baseBytes;
         this.#resumePoints.useFile(loaded.incrementCrc);
+        const last = directory.pathOf(lastIncrement(manifest)?.name ?? '');
+        this.#cuts = this.#host.loading.cuts.filter(({ path }) => path === last);
         if (loaded.outcome === 'failed') done(alreadyLogged);
         else done((isUpgrade ? this.#upgrade(manifest) : undefined) ?? loaded);
       },
     );
-    loader.run();
+    loader.run(isUpgrade ? undefined : shortcut);
   }
 
   /** Loads an AOF from another directory. */
@@ -251,7 +258,11 @@ export class AppendOnlyLog {
    * next begins. See docs/formats/aof.md.
    */
   cutAt(mark: string, atMs: number): void {
-    this.#notePosition(`#CUT:${mark}:${atMs}\r\n`);
+    const line = `#CUT:${mark}:${atMs}\r\n`;
+    const from = this.writer.fileBytes + this.stream.length;
+    if (this.#isFed) this.#cuts.push({ mark, atMs, from, to: from + line.length });
+    if (this.#cuts.length > cutsMax) this.#cuts.shift();
+    this.#notePosition(line);
   }
 
   /**
@@ -268,6 +279,26 @@ export class AppendOnlyLog {
     this.stream.note(line);
     const { position } = this.#host.feed;
     if (position !== undefined) this.stream.annotateOffset(position.id, position.offset);
+  }
+
+  /**
+   * Makes the end of the AOF a mark (log-mark.ts). Returns undefined if that is not possible now.
+   */
+  mark(): LogMark | undefined {
+    const { manifest, stream, writer } = this;
+    const baseChecksum = this.#resumePoints.base;
+    const isSound = this.state === 'on' && this.#isFed && !writer.isDoubtful && !writer.problem;
+    const isSettled = !this.isUpdating && manifest.increments.length === 1 && !stream.isInUnit;
+    const crc = isSound && isSettled ? this.#resumePoints.sumAll() : undefined;
+    if (crc === undefined || baseChecksum === undefined) return undefined;
+    stream.forgetDatabase();
+    this.#resumePoints.reset();
+    const prefix = { end: writer.fileBytes + stream.length, lo: crc.lo, hi: crc.hi };
+    return { baseChecksum, prefix, cuts: [...this.#cuts] };
+  }
+
+  verify(mark: LogMark, done: (isIntact: boolean) => void): void {
+    verifyMark(this.#host, { directory: this.directory.path, manifest: this.manifest, mark }, done);
   }
 
   /** True if the AOF is being written, and does not end with a resume point of history `id`. */
@@ -411,6 +442,11 @@ export class AppendOnlyLog {
       if (failed === undefined) {
         this.#host.log('notice', `Creating AOF incr file ${name} on background rewrite`);
         assert(this.manifest === next, 'AOF: a file is listed before it is written to');
+        // The cuts that were buffered meanwhile go to the new file.
+        const oldBytes = writer.fileBytes;
+        this.#cuts = this.#cuts
+          .filter(({ from }) => from >= oldBytes)
+          .map((cut) => ({ ...cut, from: cut.from - oldBytes, to: cut.to - oldBytes }));
         writer.resume(file);
         if (!isStarting) this.watchFiles();
         this.#resumePoints.useFile(new Crc64());
@@ -421,6 +457,7 @@ export class AppendOnlyLog {
       }
       done(failed);
     };
+    if (isStarting) this.#cuts = [];
     writer.pause();
     this.#generation++;
     this.#resumePoints.base = undefined;

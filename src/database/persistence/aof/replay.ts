@@ -45,7 +45,7 @@ const annotationBytesMax = 127;
 /** See docs/formats/aof.md. */
 const cutPattern = /^#CUT:([0-9a-f]{12}):(\d{12,14})\r$/;
 /** The maximum number of `#CUT` annotations (backup boundaries) to keep. The oldest are dropped. */
-const cutsMax = 500;
+export const cutsMax = 500;
 const badFormat: ReplayError = { is: 'badFormat' };
 
 export class Replay {

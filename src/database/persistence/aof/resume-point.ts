@@ -82,6 +82,12 @@ export class ResumePointWriter {
     this.#summedAt = takenBytes + count;
   }
 
+  /** Returns the checksum of the current file with the buffered changes, if it is known. */
+  sumAll(): Crc64 | undefined {
+    this.sum(this.#stream.length);
+    return this.#crc;
+  }
+
   /** True if the AOF ends with a resume point that has this replication ID. */
   endsWith(id: string): boolean {
     const { length, takenBytes } = this.#stream;

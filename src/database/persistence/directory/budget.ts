@@ -2,7 +2,8 @@
  * Optional files live in the space that necessary files do not need, and give it back in this
  * order:
  *
- *   holders (the spill, a copy in progress) ──▶ the stream's tail ──▶ kept files ──▶ a new ledger
+ *   the restart image ──▶ other holders (the spill, a copy in progress)
+ *     ──▶ the stream's tail ──▶ kept files ──▶ a new ledger
  *
  * A kept file is deleted only after a write to its volume has failed, never because of an estimate.
  * None is deleted for a snapshot that would still not fit.
@@ -25,6 +26,8 @@ export interface Holder {
   readonly sizeBytes: number;
   /** True if the data may exist nowhere else, so that no estimate releases it. */
   readonly isUnique?: boolean;
+  /** True if it only saves time, so that any other file may have its space. */
+  readonly isCache?: boolean;
   /** Frees the space, if possible before it returns. */
   release(): void;
 }
@@ -78,6 +81,13 @@ export class Budget {
   requestFree(bytes: number, done: Done<undefined>): void {
     this.#measure((freeBytes) => {
       const neededBytes = bytes + this.#marginBytes;
+      const caches = [...this.#holders].filter(({ isCache }) => isCache === true);
+      const cachedBytes = caches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+      if (freeBytes < neededBytes && cachedBytes > 0) {
+        this.#host.event(() => releaseOne(caches));
+        this.requestFree(bytes, done);
+        return;
+      }
       const why = `the disk has ${freeBytes} bytes free, of ${neededBytes} required`;
       done(freeBytes < neededBytes ? new Failure('ENOSPC', why) : undefined);
     });

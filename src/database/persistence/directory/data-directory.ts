@@ -182,8 +182,8 @@ export class DataDirectory {
     return files.map((file) => this.disk.unlinkNow(file)).find((failed) => failed !== undefined);
   }
 
-  /** See (3). */
-  #restrict(path: string): void {
+  /** Takes from a file the permissions that the data files lack; see (3). */
+  restrict(path: string): void {
     const { aofDirectory, rdb } = this.#names;
     const own = this.disk.statNow(path);
     if (own instanceof Failure) return;
@@ -200,7 +200,7 @@ export class DataDirectory {
   /** Removes the files that the new kept file at `path` displaces. */
   #admit(path: string): void {
     const { config, engine } = this.#host;
-    this.#restrict(path);
+    this.restrict(path);
     this.budget.keptFileAdded();
     const all = this.kept();
     const added = all.find((file) => file.path === path);

@@ -16,6 +16,7 @@ const temporaryNames = {
   rewriteChild: 'temp-rewriteaof-MARK.aof',
   lostWrites: 'temp-lost-writes-MARK.aof',
   lostSlots: 'temp-lost-slots-MARK.aof',
+  image: 'temp-MARK.image',
   probe: 'temp-probe-MARK',
   spill: 'temp-MARK-NUMBER.spill',
 } as const;

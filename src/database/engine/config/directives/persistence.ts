@@ -43,6 +43,15 @@ export const persistenceDirectives = {
   },
   /** Starling only. */
   'previous-data-copies': { kind: 'integer', default: 3, max: 100, flags: ['hidden'] },
+  /** Starling only. */
+  'restart-image': { kind: 'bool', default: true },
+  'restart-image-min-size': {
+    kind: 'integer',
+    default: 32 * mebibyte,
+    max: int64Max,
+    unit: 'memory',
+    flags: ['hidden'],
+  },
   'rdb-del-sync-files': { kind: 'bool', default: false },
   'rdb-save-incremental-fsync': { kind: 'bool', default: true },
   'rdb-key-save-delay': { kind: 'integer', default: 0, min: int32Min, flags: ['hidden'] },
