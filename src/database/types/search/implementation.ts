@@ -1,7 +1,9 @@
 /** The implementation of search, which is loaded on first use. */
+
 import type { Keyspace } from '../../../storage/keyspace/keyspace.ts';
 import type { TypeImplementation } from '../descriptor.ts';
 import { Catalog, catalogOf } from './catalog/catalog.ts';
+import { savedContent } from './catalog/saved-content.ts';
 import { stampOf } from './cluster/stamp.ts';
 import { synchronizerOf } from './cluster/synchronizer.ts';
 import { searchCommands, searchWork } from './commands.ts';
@@ -13,6 +15,7 @@ import { SuggestionStore } from './suggest/store.ts';
 export const implementation: TypeImplementation = {
   commands: searchCommands,
   work: searchWork,
+  derived: savedContent,
   createStore: (host) => new SuggestionStore(host),
   createReader: (builder, input) => new SuggestionReader(builder, input),
   createWriter: (view, output) => new SuggestionWriter(view, output),

@@ -115,10 +115,9 @@ function checkPaths({ args, engine, session }: Context): void {
  */
 function reindex(ctx: Context, entry: IndexEntry, skipsScan = false): void {
   const indexer = indexerOf(ctx.engine);
-  if (!skipsScan) indexer.rescan(entry);
-  else if (indexer.isShared) indexer.refresh(entry);
-  else return;
-  if (ctx.engine.isLoading) return;
+  if (skipsScan) indexer.skipScan(entry);
+  else indexer.rescan(entry);
+  if (ctx.engine.isLoading || (skipsScan && !indexer.isShared)) return;
   if (ctx.db.size <= immediateKeysMax) indexer.complete(entry, immediateKeysMax);
   else indexer.start(entry);
 }
@@ -180,7 +179,7 @@ function addIndex(ctx: Context, stored: StoredIndex): void {
   const entry = catalog.add(ctx.db.index, stored);
   entry.usedMs = ctx.engine.isLoading ? undefined : ctx.nowMs;
   if (definition.skipsInitialScan && indexer.isShared && ctx.db.size > 0) entry.subset = [];
-  if (definition.skipsInitialScan) indexer.start(entry, false);
+  if (definition.skipsInitialScan) indexer.start(entry, false).isIrregular = ctx.db.size > 0;
   else reindex(ctx, entry);
 }
 

@@ -89,7 +89,7 @@ class Indexer implements KeyObserver {
     // the object here.
     engine.keyspace.auxiliary.of(auxiliaryKind('search')!);
     engine.config.watch(analysisDirectives, () => {
-      if (this.isShared) for (const entry of this.catalog.entries) this.refresh(entry);
+      for (const entry of this.catalog.entries) this.skipScan(entry);
     });
   }
 
@@ -152,6 +152,12 @@ class Indexer implements KeyObserver {
     if (scans) this.refresh(entry);
     else this.#finish(entry);
     return content;
+  }
+
+  /** Called when the rules of an index have changed, and the existing keys need not follow them. */
+  skipScan(entry: IndexEntry): void {
+    if (this.isShared) this.refresh(entry);
+    else if (entry.content !== undefined) entry.content.isIrregular = true;
   }
 
   /** Starts to index all keys again, without discarding the index's content. */

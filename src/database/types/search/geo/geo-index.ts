@@ -2,7 +2,9 @@
  * The index of a GEO field. Locations are rounded to the 52-bit geohash that GEOADD uses, so a
  * radius query finds the same points as GEOSEARCH.
  */
+
 import { latin1 } from '../../../../common/base/bytes.ts';
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import {
   distance,
   GeoPoint,
@@ -83,6 +85,14 @@ export class GeoIndex implements FieldIndex<Locations> {
 
   remove(slot: number): void {
     this.#tree.remove(slot);
+  }
+
+  saveState(): StateOf<RangeTree> {
+    return this.#tree.save();
+  }
+
+  restoreState(saved: StateOf<RangeTree>): void {
+    this.#tree.restore(saved);
   }
 
   sortValue({ firstText }: Locations): string {

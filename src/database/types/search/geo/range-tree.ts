@@ -10,6 +10,7 @@
  * (1) A node's count is the number of entries below it. A leaf has a doubly linked list of entries.
  * (2) The entries of one slot are also linked in a separate list. Entry 0 and node 0 mean "none".
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import { DoubleColumn, IntColumn } from '../index/columns.ts';
 
 /**
@@ -135,6 +136,32 @@ export class RangeTree {
       }
     };
     descend(rootNode, 0);
+  }
+
+  save() {
+    return {
+      entriesEnd: this.#entriesEnd,
+      nodesEnd: this.#nodesEnd,
+      freeEntry: this.#freeEntry,
+      freePair: this.#freePair,
+      pairs: this.#pairs,
+      points: this.#points.save(),
+      entries: this.#entries.save(),
+      nodes: this.#nodes.save(),
+      firstOfSlot: this.#firstOfSlot.save(),
+    };
+  }
+
+  restore(saved: StateOf<RangeTree>): void {
+    this.#entriesEnd = saved.entriesEnd;
+    this.#nodesEnd = saved.nodesEnd;
+    this.#freeEntry = saved.freeEntry;
+    this.#freePair = saved.freePair;
+    this.#pairs = saved.pairs;
+    this.#points.restore(saved.points);
+    this.#entries.restore(saved.entries);
+    this.#nodes.restore(saved.nodes);
+    this.#firstOfSlot.restore(saved.firstOfSlot);
   }
 
   /** Adds `change` to the node's count, and returns the new count. */

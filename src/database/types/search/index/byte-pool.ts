@@ -16,9 +16,11 @@
  * (1) Address 0 is never allocated.
  * (2) The pool does not record the length of a block, so the block's owner must remember it.
  */
+
 import { assert } from '../../../../common/base/assert.ts';
 import { latin1, writeLatin1 } from '../../../../common/base/bytes.ts';
 import { systemMemory } from '../../../../common/base/system-memory.ts';
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 
 const pageShift = 17;
 const unitMask = 0x1ffff;
@@ -210,6 +212,49 @@ export class BytePool {
     return latin1(this.bytes(address), start, start + length);
   }
 
+  /** Also clears the free blocks, which hold the keys and terms of deleted documents. */
+  save() {
+    for (const [size, first] of this.#free) {
+      for (
+        let address = first;
+        address !== 0;
+        address = this.words(address)[this.base(address) >>> 2]
+      ) {
+        this.bytes(address).fill(0, this.base(address) + 4, this.base(address) + size);
+      }
+    }
+    const regions = [...this.#regions].map(({ isLeaving, memory, pages, usedBytes }) => {
+      const contents = pages.map((page) => this.#bytes[page]);
+      return { capacity: memory.byteLength, pages, contents, usedBytes, isLeaving };
+    });
+    return {
+      regions,
+      pagesEnd: this.#bytes.length,
+      releasedPages: this.#releasedPages,
+      free: [...this.#free],
+      page: this.#page,
+      pageUsed: this.#pageUsed,
+    };
+  }
+
+  /** The pool must be new. */
+  restore(saved: StateOf<BytePool>): void {
+    this.#release(this.#regionOf[0]!);
+    for (let page = 1; page < saved.pagesEnd; page++) this.#forgetPage(page);
+    for (const { capacity, contents, isLeaving, pages, usedBytes } of saved.regions) {
+      const region = { ...newRegion(capacity), isLeaving, usedBytes };
+      this.usedBytes += usedBytes;
+      for (const [i, page] of pages.entries()) {
+        this.#releasedPages.push(page);
+        this.#bytes[this.#addPage(contents[i].length, region)].set(contents[i]);
+      }
+    }
+    for (const page of saved.releasedPages) this.#releasedPages.push(page);
+    for (const [size, first] of saved.free) this.#free.set(size, first);
+    this.#page = saved.page;
+    this.#pageUsed = saved.pageUsed;
+  }
+
   /** Continues in a new page. */
   #turnPage(size: number): void {
     let region = this.#regionOf[this.#page]!;
@@ -238,12 +283,16 @@ export class BytePool {
     this.#regions.delete(region);
     this.residentBytes -= region.bytes;
     for (const page of region.pages) {
-      this.#bytes[page] = noBytes;
-      this.#words[page] = noWords;
-      this.#regionOf[page] = undefined;
+      this.#forgetPage(page);
       // See (1).
       if (page !== 0) this.#releasedPages.push(page);
     }
+  }
+
+  #forgetPage(page: number): void {
+    this.#bytes[page] = noBytes;
+    this.#words[page] = noWords;
+    this.#regionOf[page] = undefined;
   }
 }
 

@@ -40,6 +40,15 @@ export class IntColumn {
     }
     pages[number][index & pageMask] = value;
   }
+
+  save(): Int32Array[] {
+    return this.#pages;
+  }
+
+  restore(pages: readonly Int32Array[]): void {
+    for (const [i, page] of pages.entries()) this.#pages[i] = page.slice();
+    this.bytes = pages.reduce((sum, { byteLength }) => sum + byteLength, 0);
+  }
 }
 
 /** Doubles. An element that was never set is NaN. */
@@ -63,6 +72,15 @@ export class DoubleColumn {
       this.bytes += 8 * (pages[number].length - length);
     }
     pages[number][index & pageMask] = value;
+  }
+
+  save(): Float64Array[] {
+    return this.#pages;
+  }
+
+  restore(pages: readonly Float64Array[]): void {
+    for (const [i, page] of pages.entries()) this.#pages[i] = page.slice();
+    this.bytes = pages.reduce((sum, { byteLength }) => sum + byteLength, 0);
   }
 }
 

@@ -3,6 +3,7 @@
  * expiring key or expiring hash fields. A document is identified by its slot, which is its position
  * in the index's arrays.
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import { DoubleColumn, IntColumn } from './columns.ts';
 
 export class Deadlines {
@@ -31,6 +32,22 @@ export class Deadlines {
       const last = --this.#count;
       if (position < last) this.#sift(position, this.#slots.get(last), this.#times.get(last));
     }
+  }
+
+  save() {
+    return {
+      count: this.#count,
+      slots: this.#slots.save(),
+      times: this.#times.save(),
+      positions: this.#positions.save(),
+    };
+  }
+
+  restore(saved: StateOf<Deadlines>): void {
+    this.#count = saved.count;
+    this.#slots.restore(saved.slots);
+    this.#times.restore(saved.times);
+    this.#positions.restore(saved.positions);
   }
 
   /** Inserts the slot into the heap, sifting up or down from the empty position `vacant`. */

@@ -7,6 +7,7 @@
  * (2) A term that occurs only as a derived term (a stem, phonetic code or synonym group; see
  *     text/analysis.ts) is not in the ordered list.
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import type { Hasher } from '../../../../storage/structures/hasher.ts';
 import type { TextField } from '../schema/definition.ts';
 import type { BytePool } from './byte-pool.ts';
@@ -146,6 +147,26 @@ export class Dictionary implements Terms {
       for (; block >= 0; block = this.#lists.relocate(number, block)) yield;
       if (number % movedTermsPerStep === 0) yield;
     }
+  }
+
+  save() {
+    return {
+      addedBytes: this.addedBytes,
+      nextTerm: this.#nextTerm,
+      nextBlock: this.#nextBlock,
+      table: this.#table.save(),
+      order: this.#order.save(),
+      lists: this.#lists.save(),
+    };
+  }
+
+  restore(saved: StateOf<Dictionary>): void {
+    this.addedBytes = saved.addedBytes;
+    this.#nextTerm = saved.nextTerm;
+    this.#nextBlock = saved.nextBlock;
+    this.#table.restore(saved.table);
+    this.#order.restore(saved.order);
+    this.#lists.restore(saved.lists);
   }
 
   #remove(number: number): void {

@@ -3,6 +3,7 @@
  * gets a new ID on every write. It also has a slot, an array index that stays the same while its
  * key is indexed.
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import type { Hasher } from '../../../../storage/structures/hasher.ts';
 import type { BytePool } from './byte-pool.ts';
 import { DoubleColumn, IntColumn } from './columns.ts';
@@ -111,6 +112,28 @@ export class DocumentTable implements Documents {
    */
   where(accepts: (slot: number) => boolean, estimate: number): IdCursor {
     return new LiveIds(this.#map, estimate, accepts);
+  }
+
+  save() {
+    return {
+      totalLength: this.totalLength,
+      keys: this.#keys.save(),
+      map: this.#map.save(),
+      ids: this.#ids.save(),
+      scores: this.#scores.save(),
+      lengths: this.#lengths.save(),
+      frequencies: this.#frequencies.save(),
+    };
+  }
+
+  restore(saved: StateOf<DocumentTable>): void {
+    this.totalLength = saved.totalLength;
+    this.#keys.restore(saved.keys);
+    this.#map.restore(saved.map);
+    this.#ids.restore(saved.ids);
+    this.#scores.restore(saved.scores);
+    this.#lengths.restore(saved.lengths);
+    this.#frequencies.restore(saved.frequencies);
   }
 
   #retire(slot: number): void {

@@ -2,6 +2,7 @@
  * Records the documents that could not be indexed: counters for FT.INFO, and a list of the keys
  * that failed most recently.
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import type { ErrorCode } from '../errors.ts';
 import type { Field } from '../schema/definition.ts';
 import type { IndexingFailure } from './field-index.ts';
@@ -67,6 +68,24 @@ export class Failures {
   close(): void {
     this.#listedTotal.count -= this.listed.size;
     this.listed.clear();
+  }
+
+  save() {
+    const plain = (counter?: FailureCount) => {
+      return { count: counter?.count ?? 0, last: counter?.last ? { ...counter.last } : null };
+    };
+    const listed = [...this.listed.values()].map((failure) => ({ ...failure }));
+    return { listed, total: plain(this.total), byField: Array.from(this.#byField, plain) };
+  }
+
+  restore({ byField, listed, total }: StateOf<Failures>): void {
+    const counterOf = ({ count, last }: typeof total) => ({ count, last: last ?? undefined });
+    Object.assign(this.total, counterOf(total));
+    for (const [i, saved] of byField.entries()) {
+      if (saved.count > 0) this.#byField[i] = counterOf(saved);
+    }
+    for (const failure of listed) this.listed.set(failure.key, failure);
+    this.#listedTotal.count += listed.length;
   }
 
   #unlist(key: string): void {

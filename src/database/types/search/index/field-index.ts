@@ -9,6 +9,7 @@
  *     `fork()` method, which clones an embedded server, copies the whole arena but recreates the
  *     indexes. A copy of the index data would therefore be wasted.
  */
+import type { SavedState } from '../../../../storage/memory/saved-state.ts';
 import type { ErrorCode } from '../errors.ts';
 import type { FrozenGraph } from '../vector/stored-graph.ts';
 
@@ -84,6 +85,12 @@ export interface FieldIndex<Value = unknown> {
    * there is more.
    */
   prepare?(): boolean;
+  /**
+   * The whole content, for a restart image. Without these methods, an index that has such a field
+   * is built again after a restart.
+   */
+  saveState?(): SavedState;
+  restoreState?(saved: SavedState): void;
   /** Called after all existing keys have been added. */
   built?(): void;
   /**

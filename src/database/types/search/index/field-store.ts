@@ -2,8 +2,10 @@
  * Everything that an index keeps for one field, except the words of a TEXT field, which are in the
  * dictionary that all TEXT fields share.
  */
+
 import { latin1 } from '../../../../common/base/bytes.ts';
 import type { Keyspace } from '../../../../storage/keyspace/keyspace.ts';
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import type { Field } from '../schema/definition.ts';
 import { foldForSorting } from '../text/case-folding.ts';
 import type { BytePool } from './byte-pool.ts';
@@ -82,6 +84,22 @@ export class FieldStore {
     this.sortTexts?.set(slot, parsed?.sortText);
     if (parsed?.value === undefined || !this.field.isIndexed) index?.remove(slot);
     else index?.add(slot, parsed.value);
+  }
+
+  save() {
+    return {
+      tags: this.tags?.save() ?? null,
+      numbers: this.numbers?.save() ?? null,
+      sortTexts: this.sortTexts?.save() ?? null,
+      index: this.index?.saveState?.() ?? null,
+    };
+  }
+
+  restore(saved: StateOf<FieldStore>): void {
+    this.tags?.restore(saved.tags!);
+    this.numbers?.restore(saved.numbers!);
+    this.sortTexts?.restore(saved.sortTexts!);
+    this.index?.restoreState?.(saved.index);
   }
 
   #parseValue(input: FieldInput): ParsedField | IndexingFailure {

@@ -6,6 +6,7 @@
  * A dense page stores a slot for every ID in its range. A sparse page lists pairs of ID and slot. A
  * slot of -1 marks an ID that is not live.
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import { IntColumn } from './columns.ts';
 import { endId, type IdCursor } from './reader.ts';
 
@@ -65,6 +66,22 @@ export class IdMap {
       }
     }
     return endId;
+  }
+
+  save() {
+    return {
+      lastId: this.lastId,
+      bytes: this.bytes,
+      liveCounts: this.#liveCounts.save(),
+      pages: this.#pages,
+    };
+  }
+
+  restore(saved: StateOf<IdMap>): void {
+    this.lastId = saved.lastId;
+    this.bytes = saved.bytes;
+    this.#liveCounts.restore(saved.liveCounts);
+    for (const page of saved.pages) this.#pages.push(page.slice());
   }
 
   #shrink(page: number): void {

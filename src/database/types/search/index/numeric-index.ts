@@ -6,6 +6,7 @@
  * For a wide range, the documents are tested in ID order instead, so that an intersection tests
  * only the IDs that it needs.
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import type { BytePool } from './byte-pool.ts';
 import { DoubleColumn, IntColumn } from './columns.ts';
 import type { DocumentTable } from './document-table.ts';
@@ -98,6 +99,22 @@ export class NumericIndex {
   relocate(slot: number): void {
     if (!this.#hasOthers(slot)) return;
     this.#others.set(slot, this.#pool.move(this.#others.get(slot), 8 * this.#values(slot).length));
+  }
+
+  save() {
+    return {
+      count: this.#count,
+      firsts: this.#firsts.save(),
+      others: this.#others.save(),
+      order: this.#order?.save() ?? [],
+    };
+  }
+
+  restore(saved: StateOf<NumericIndex>): void {
+    this.#count = saved.count;
+    this.#firsts.restore(saved.firsts);
+    this.#others.restore(saved.others);
+    this.#order?.restore(saved.order);
   }
 
   #hasOthers(slot: number): boolean {

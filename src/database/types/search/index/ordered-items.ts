@@ -4,6 +4,7 @@
  *
  * (1) No block is empty.
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 
 const blockItemsMax = 256;
 
@@ -112,6 +113,22 @@ export class OrderedItems {
     block.items.copyWithin(at, at + 1, block.length);
     if (--block.length === 0) blocks.splice(index, 1);
     else if (!this.#merge(index)) this.#merge(index - 1);
+  }
+
+  save() {
+    return this.#blocks.map(({ items, keys, length }) => {
+      return { keys: keys.subarray(0, length), items: items.subarray(0, length) };
+    });
+  }
+
+  restore(saved: StateOf<OrderedItems>): void {
+    for (const { items, keys } of saved) {
+      const block = newBlock();
+      block.keys.set(keys);
+      block.items.set(items);
+      block.length = keys.length;
+      this.#blocks.push(block);
+    }
   }
 
   /** Merges a block with the next block if together they fill at most three quarters of a block. */

@@ -12,6 +12,7 @@
  * (1) Document IDs increase within a list.
  * (2) No sealed block is empty. If a list has no tail, the tail's address and length are 0.
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import type { BytePool } from './byte-pool.ts';
 import { extended } from './columns.ts';
 import type { Documents } from './reader.ts';
@@ -135,6 +136,18 @@ export class PostingLists {
       words[entry + addressWord] = pool.move(words[entry + addressWord], words[entry + lengthWord]);
     }
     return end === sealed ? -1 : end;
+  }
+
+  save() {
+    return {
+      entries: this.entries,
+      pages: this.#pages,
+    };
+  }
+
+  restore(saved: StateOf<PostingLists>): void {
+    this.entries = saved.entries;
+    for (const page of saved.pages) this.#pages.push(page.slice());
   }
 
   /**

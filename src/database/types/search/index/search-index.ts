@@ -6,10 +6,12 @@
  * hides its vectors. Its entries in the posting lists stay until the sweeper (sweeper.ts) reclaims
  * them. Queries recognize those entries as stale because the document ID in them is no longer live.
  */
+
 import { assert } from '../../../../common/base/assert.ts';
 import { latin1Bytes } from '../../../../common/base/bytes.ts';
 import type { IndexChecksum } from '../../../../storage/keyspace/auxiliary.ts';
 import type { Keyspace } from '../../../../storage/keyspace/keyspace.ts';
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import { firstExpiryMs } from '../../../../storage/values/timed-root.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';
 import { catalogOf, type IndexEntry } from '../catalog/catalog.ts';
@@ -36,6 +38,8 @@ const movedSlotsPerStep = 16;
 
 export class SearchIndex implements IndexReader {
   isClosed = false;
+  /** Set if indexing the keys again might give another result, as after SKIPINITIALSCAN. */
+  isIrregular = false;
   readonly analyzer: IndexAnalyzer;
   readonly pool = new BytePool();
   readonly documents: DocumentTable;
@@ -196,6 +200,40 @@ export class SearchIndex implements IndexReader {
     if (slot < 0) return false;
     this.update(this.documents.key(slot), settings);
     return true;
+  }
+
+  /** True if a restart image may hold the index; see catalog/saved-content.ts. */
+  get canSave(): boolean {
+    const isSupported = this.stores.every(({ index }) => !index || index.saveState !== undefined);
+    return isSupported && !this.isIrregular && this.#compaction === undefined;
+  }
+
+  save() {
+    return {
+      expiredMs: this.#expiredMs,
+      pool: this.pool.save(),
+      documents: this.documents.save(),
+      terms: this.terms.save(),
+      failures: this.failures.save(),
+      sweeper: this.sweeper.save(),
+      deadlines: this.#deadlines.save(),
+      missing: this.#missing.save(),
+      stores: this.stores.map((store) => store.save()),
+      checksums: this.#checksums?.save() ?? [],
+    };
+  }
+
+  restore(saved: StateOf<SearchIndex>): void {
+    this.#expiredMs = saved.expiredMs;
+    this.pool.restore(saved.pool);
+    this.documents.restore(saved.documents);
+    this.terms.restore(saved.terms);
+    this.failures.restore(saved.failures);
+    this.sweeper.restore(saved.sweeper);
+    this.#deadlines.restore(saved.deadlines);
+    this.#missing.restore(saved.missing);
+    for (const [i, store] of this.stores.entries()) store.restore(saved.stores[i]);
+    this.#checksums?.restore(saved.checksums);
   }
 
   /** Closes the index. Afterwards, only `documents` is still usable. */

@@ -2,6 +2,7 @@
  * Stores an optional byte string for each document of an index. A document is identified by its
  * slot, a small integer that serves as an array index.
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import type { BytePool } from './byte-pool.ts';
 import { IntColumn } from './columns.ts';
 
@@ -23,6 +24,18 @@ export class StringColumn {
   get(slot: number): string | undefined {
     const address = this.#blocks.get(2 * slot);
     return address === 0 ? undefined : this.#pool.text(address, this.#blocks.get(2 * slot + 1));
+  }
+
+  save() {
+    return {
+      count: this.#count,
+      blocks: this.#blocks.save(),
+    };
+  }
+
+  restore(saved: StateOf<StringColumn>): void {
+    this.#count = saved.count;
+    this.#blocks.restore(saved.blocks);
   }
 
   /** See `BytePool.compact`. */

@@ -3,7 +3,9 @@
  * keys and its terms. The numbers of removed strings are reused. The table uses linear hashing,
  * which adds one bucket at a time, so no insertion rehashes the whole table.
  */
+
 import { writeLatin1 } from '../../../../common/base/bytes.ts';
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import type { Hasher } from '../../../../storage/structures/hasher.ts';
 import type { BytePool } from './byte-pool.ts';
 import { IntColumn } from './columns.ts';
@@ -114,6 +116,28 @@ export class StringTable {
       if (difference !== 0) return difference;
     }
     return length - text.length;
+  }
+
+  save() {
+    return {
+      count: this.count,
+      end: this.end,
+      bucketCount: this.#bucketCount,
+      mask: this.#mask,
+      firstFree: this.#firstFree,
+      entries: this.#entries.save(),
+      buckets: this.#buckets.save(),
+    };
+  }
+
+  restore(saved: StateOf<StringTable>): void {
+    this.count = saved.count;
+    this.end = saved.end;
+    this.#bucketCount = saved.bucketCount;
+    this.#mask = saved.mask;
+    this.#firstFree = saved.firstFree;
+    this.#entries.restore(saved.entries);
+    this.#buckets.restore(saved.buckets);
   }
 
   #hash(text: string): number {

@@ -7,6 +7,7 @@
  * `maxmemory` is exceeded, or if `search-fork-gc-run-interval` has passed since the garbage was
  * first seen.
  */
+import type { StateOf } from '../../../../storage/memory/saved-state.ts';
 import type { SearchSettings } from '../settings.ts';
 import { IntColumn } from './columns.ts';
 import type { Dictionary } from './dictionary.ts';
@@ -76,6 +77,28 @@ export class Sweeper {
   hurry(): boolean {
     if (this.#next < 0 && this.#garbageBytes > this.#liveBytes * hurriedShare) this.#start();
     return this.#continue();
+  }
+
+  save() {
+    return {
+      cycles: this.cycles,
+      next: this.#next,
+      swept: this.#swept,
+      addedBytes: this.#addedBytes,
+      liveBytes: this.#liveBytes,
+      garbageBytes: this.#garbageBytes,
+      sizes: this.#sizes.save(),
+    };
+  }
+
+  restore(saved: StateOf<Sweeper>): void {
+    this.cycles = saved.cycles;
+    this.#next = saved.next;
+    this.#swept = saved.swept;
+    this.#addedBytes = saved.addedBytes;
+    this.#liveBytes = saved.liveBytes;
+    this.#garbageBytes = saved.garbageBytes;
+    this.#sizes.restore(saved.sizes);
   }
 
   #continue(): boolean {
