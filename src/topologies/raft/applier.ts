@@ -15,7 +15,9 @@ import { assert } from '../../common/base/assert.ts';
 import { Failure } from '../../common/platform/failure.ts';
 import type { Session } from '../../database/engine/session.ts';
 import { uncounted } from '../../database/engine/stats/uncounted.ts';
+import type { RaftMark } from '../../database/persistence/image/format.ts';
 import { loadOptions } from '../../database/persistence/load-options.ts';
+import type { RdbReaderOptions } from '../../database/persistence/rdb/rdb-reader.ts';
 import { RdbLoad } from '../../database/persistence/rdb-load.ts';
 import { auxTaker } from '../../database/persistence/rdb-notes.ts';
 import { PrimaryStream } from '../replication/replica/stream.ts';
@@ -251,11 +253,12 @@ export class Applier {
   }
 
   /** Declares the current data set to be the snapshot. Only the founder of a group does this. */
-  adopt(snapshot: Snapshot): void {
+  adopt(snapshot: Pick<Snapshot, 'database' | 'index' | 'offset' | 'settings'>): void {
     const { host, settings, state } = this.#raft;
     const { database, index, offset } = snapshot;
     const isFounding = this.state === 'empty';
     host.loading.end();
+    host.images.start();
     host.replication.adopt(state.group, offset, database);
     host.replication.history.committedOffset = offset;
     this.session.database = database;
@@ -274,9 +277,61 @@ export class Applier {
     this.#notify(() => true, false);
     replication.replicas.disconnectAll();
     saving.cancel();
+    this.#raft.host.images.release();
     snapshots.cancel();
     backups.interrupt('the data set was replaced');
     if (!engine.isLoading) loading.begin(0);
+  }
+
+  /**
+   * Loads the restart image, if it stands for a committed entry of this log, or else the snapshot.
+   * The member is then in the same state as after applying the entries up to that one.
+   */
+  start(): void {
+    const { consensus, host, log, settings, state, storage } = this.#raft;
+    const snapshot = storage.snapshots.current as Snapshot;
+    const loads = ++this.#loads;
+    const accepts = ({ mark }: { readonly mark: RaftMark }): boolean => {
+      const { group, index, term } = mark;
+      const isInLog =
+        group === state.group && index >= snapshot.index && log.termAt(index) === term;
+      const isCommitted = isInLog && index <= consensus.commitIndex;
+      if (!isCommitted || settings.unknownIn(mark.settings, true) !== undefined) return false;
+      return settings.reset(mark.settings) === undefined;
+    };
+    this.state = 'loading';
+    const isAbandoned = (): boolean => loads !== this.#loads;
+    host.images.loadForRaft({ options: this.#loadOptions, accepts, isAbandoned }, (mark) => {
+      if (mark === undefined) this.load();
+      else this.#raft.event(() => this.adopt(mark));
+    });
+  }
+
+  /** The position of the data, for a restart image. All changes must be in the log. */
+  get mark(): RaftMark {
+    const { host, log, settings, state } = this.#raft;
+    const { database, offset } = host.replication;
+    const index = this.appliedIndex;
+    const values = settings.all.map(([name, value]) => [name, value!] as const);
+    return {
+      group: state.group,
+      index,
+      term: log.termAt(index)!,
+      offset,
+      database,
+      settings: values,
+    };
+  }
+
+  get #loadOptions(): RdbReaderOptions {
+    const { host } = this.#raft;
+    return {
+      ...loadOptions(host),
+      // The member wrote this file itself, from data that fitted.
+      expansionBytes: Number.MAX_SAFE_INTEGER,
+      checksSum: true,
+      aux: auxTaker(() => {}, host.loading, host.engine.keyspace.nowMs),
+    };
   }
 
   /** Replaces the data set with the current snapshot. */
@@ -298,13 +353,8 @@ export class Applier {
     scripting.functions.clear();
     // Directives also decide how the snapshot's values are stored and indexed.
     if (!this.#check(snapshot.index, settings.reset(snapshot.settings))) return;
-    const load = RdbLoad.open(platform.disk, storage.snapshots.pathOf(snapshot.name), {
-      ...loadOptions(host),
-      // The member wrote this file itself, from data that fitted.
-      expansionBytes: Number.MAX_SAFE_INTEGER,
-      checksSum: true,
-      aux: auxTaker(() => {}, loading, keyspace.nowMs),
-    });
+    const path = storage.snapshots.pathOf(snapshot.name);
+    const load = RdbLoad.open(platform.disk, path, this.#loadOptions);
     if (load instanceof Failure) {
       this.#fail(snapshot.index, `${snapshot.name}: ${load.message}`);
       return;

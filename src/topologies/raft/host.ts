@@ -5,6 +5,8 @@ import type { RequestLimits } from '../../common/resp/request-parser.ts';
 import type { RoutedConnection } from '../../database/engine/clients/input-route.ts';
 import type { Command } from '../../database/engine/command.ts';
 import type { Session } from '../../database/engine/session.ts';
+import type { RaftMark } from '../../database/persistence/image/format.ts';
+import type { RdbReaderOptions } from '../../database/persistence/rdb/rdb-reader.ts';
 import type { RdbWriterOptions } from '../../database/persistence/rdb/rdb-writer.ts';
 import type { ScriptRunner } from '../../database/scripting/runner.ts';
 import type { Scripts } from '../../database/scripting/scripts.ts';
@@ -29,9 +31,25 @@ export interface RaftHost extends ReplicationHost {
     readonly scripts: Scripts;
     readonly runner: ScriptRunner;
   };
+  readonly images: HostImages;
   /** Makes sure that the current turn ends, even if no client has output. */
   endTurnSoon(isTimed: boolean): void;
   snapshotFormat(): RdbWriterOptions;
+}
+
+/** See server/persistence/restart-images.ts. */
+interface HostImages {
+  loadForRaft(
+    order: {
+      readonly options: RdbReaderOptions;
+      readonly accepts: (anchor: { readonly mark: RaftMark }) => boolean;
+      readonly isAbandoned: () => boolean;
+    },
+    done: (mark?: RaftMark) => void,
+  ): void;
+  start(): void;
+  tick(mark: () => RaftMark): void;
+  release(): void;
 }
 
 interface HostClients {

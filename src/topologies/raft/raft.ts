@@ -169,7 +169,7 @@ export class Raft implements LocalMember {
       this.saveState();
     }
     if (this.storage.snapshots.current === undefined) host.loading.end();
-    else this.applier.load();
+    else this.applier.start();
     this.ticker.start();
   }
 
