@@ -42,6 +42,8 @@ export interface Environment {
   readonly migrateKeysMax: number;
   /** The target of a MIGRATE receives nothing from the source for up to this time. */
   readonly migrateStallMsMax: number;
+  /** Whether servers write restart images of their small data sets. */
+  readonly keepsImages: boolean;
 }
 
 /** Idle servers on fast, identical machines. */
@@ -61,6 +63,7 @@ export const plainEnvironment: Environment = {
   keepsResharding: false,
   migrateKeysMax: 10,
   migrateStallMsMax: 0,
+  keepsImages: false,
 };
 
 /** Separates the environment's random numbers from those of the scenario (1). */
@@ -93,6 +96,7 @@ export function drawEnvironment(seed: number): Environment {
     keepsResharding: random.chance(2 / 3),
     migrateKeysMax: random.pick([1, 1, 1, 10]),
     migrateStallMsMax: random.pick([10, 100, 200]),
+    keepsImages: random.chance(0.5),
   };
 }
 
@@ -109,6 +113,7 @@ export function environmentDirectives(environment: Environment): string[][] {
   const { appendfsync, savesOften, syncDelaySeconds } = environment;
   const directives: string[][] = [];
   if (appendfsync) directives.push(['appendonly', 'yes'], ['appendfsync', appendfsync]);
+  if (environment.keepsImages) directives.push(['restart-image-min-size', '0']);
   if (savesOften) directives.push(['save', '1 1']);
   if (syncDelaySeconds > 0) directives.push(['repl-diskless-sync-delay', `${syncDelaySeconds}`]);
   return directives;

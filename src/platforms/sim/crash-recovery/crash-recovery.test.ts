@@ -15,7 +15,8 @@ function summaryOf(ends: readonly CrashRecoveryResult[]): string {
   return (
     `${ends.length} seeds, ${sum((end) => end.virtualUs / 1e6)} virtual seconds, ` +
     `${sum((end) => end.states)} states, ${sum((end) => end.crashes)} crashes, ` +
-    `${sum((end) => end.faults)} calls that failed, ${sum((end) => end.repairs)} logs cut`
+    `${sum((end) => end.faults)} calls that failed, ${sum((end) => end.repairs)} logs cut, ` +
+    `${sum((end) => end.images)} starts from an image`
   );
 }
 
@@ -25,6 +26,7 @@ for (const mode of ['always', 'everysec', 'no', 'saves'] as const satisfies Pers
     const findings = ends.flatMap(({ finding }) => finding ?? []);
     assert.deepEqual(findings.slice(0, 10), []);
     assert.ok(ends.some(({ crashes, faults }) => crashes > 0 && faults > 0));
+    assert.ok(mode === 'saves' || ends.some(({ images }) => images > 0));
     context.diagnostic(summaryOf(ends));
   });
 }

@@ -22,6 +22,7 @@
  *   I25  a save contains the state at the time when the save began
  *   I26  if the disk accepts no data, the server refuses writes or exits
  */
+
 import { latin1 } from '../../../common/base/bytes.ts';
 import { Prng } from '../../../common/base/prng.ts';
 import { Failure } from '../../../common/platform/failure.ts';
@@ -29,6 +30,8 @@ import type { Platform } from '../../../common/platform/platform.ts';
 import { RequestParser } from '../../../common/resp/request-parser.ts';
 import { Digester } from '../../../database/engine/digest.ts';
 import { loadedFiles, parseManifest } from '../../../database/persistence/aof/manifest.ts';
+import { checkArena } from '../../../storage/memory/testing.ts';
+import { ImageSpoiler, imageArgs } from '../images.ts';
 import { SimServer, someUnit } from '../testing.ts';
 import { DiskFaults } from './disk-faults.ts';
 
@@ -67,6 +70,8 @@ export interface CrashRecoveryResult {
   readonly faults: number;
   /** Number of AOFs that had to be truncated before they loaded. */
   readonly repairs: number;
+  /** Number of starts that used a restart image. */
+  readonly images: number;
 }
 
 class Finding extends Error {}
@@ -80,7 +85,10 @@ export function runCrashRecovery(seed: number, mode: PersistenceMode): CrashReco
     if (!(error instanceof Finding)) throw error;
     finding = `seed ${seed}, ${mode}: ${error.message}`;
   }
-  return { ...play.stats, finding, virtualUs: play.test.world.nowUs };
+  const images = play.test.machine.lines.filter((line) =>
+    line.includes('from restart image'),
+  ).length;
+  return { ...play.stats, finding, images, virtualUs: play.test.world.nowUs };
 }
 
 class CrashRecovery {
@@ -89,6 +97,10 @@ class CrashRecovery {
   readonly #mode: PersistenceMode;
   readonly #random: Prng;
   readonly #args: readonly string[];
+  readonly #spoiler = new ImageSpoiler();
+  readonly #imageRandom: Prng;
+  /** Such a server rewrites its AOF less often, because a rewrite outdates the restart image. */
+  readonly #keepsImages: boolean;
   /** The states that the server went through, excluding those lost in a restart. */
   readonly #states: State[] = [];
   /** Index of the latest state that must survive a power failure. */
@@ -107,11 +119,14 @@ class CrashRecovery {
     this.#mode = mode;
     const random = new Prng(seed);
     this.#random = random;
+    this.#imageRandom = new Prng(-seed);
     const isLog = mode !== 'saves';
+    this.#keepsImages = isLog && seed % 3 === 1;
     this.#args = [
       ...['--appendonly', isLog ? 'yes' : 'no', '--appendfsync', isLog ? mode : 'no'],
       ...['--aof-use-rdb-preamble', random.chance(0.7) ? 'yes' : 'no'],
       ...['--auto-aof-rewrite-min-size', random.chance(0.5) ? '2000' : '64mb'],
+      ...(this.#keepsImages ? [...imageArgs, '--auto-aof-rewrite-min-size', '64mb'] : []),
     ];
     this.test.machine.disk.remains = ['nothing', 'zeros', 'later'];
     this.#diskFaults = this.#newDiskFaults();
@@ -155,6 +170,7 @@ class CrashRecovery {
     this.#diskFaults = diskFaults;
     this.test.start(this.#args, (platform) => {
       prepare(platform);
+      this.#spoiler.draw(platform, this.#imageRandom);
       return diskFaults.on(platform);
     });
     return diskFaults;
@@ -224,6 +240,7 @@ class CrashRecovery {
     const { machine, world } = this.test;
     if (this.#random.chance(0.5)) this.#diskFaults.begin();
     const isCrash = this.#random.chance(0.7);
+    const rewriteShare = this.#keepsImages ? 0.005 : 0.05;
     let isOver = false;
     const die = (): void => {
       if (isOver) return;
@@ -234,7 +251,7 @@ class CrashRecovery {
     world.after(this.#random.below(runUsMax), die);
     while (machine.isRunning) {
       this.#unit();
-      if (this.#random.chance(this.#mode === 'saves' ? 0.2 : 0.05)) {
+      if (this.#random.chance(this.#mode === 'saves' ? 0.2 : rewriteShare)) {
         this.#keep();
         // Crash around the time when the files are renamed.
         if (this.#random.chance(0.2)) world.after(this.#random.below(soonUsMax), die);
@@ -244,6 +261,7 @@ class CrashRecovery {
     // The final state may not have been acknowledged.
     this.#note(Number.POSITIVE_INFINITY);
     this.#died(isCrash);
+    if (this.test.server !== undefined) checkArena(this.test.server.engine.keyspace.arena);
     // If the server exited on its own, the power may still fail later.
     world.runUntil(() => isOver, runUsMax);
   }

@@ -1,6 +1,8 @@
 /** The members of a topology. The same object represents a member across restarts. */
+import { Prng } from '../../../common/base/prng.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import type { Server } from '../../../server/server.ts';
+import { ImageSpoiler } from '../images.ts';
 import type { Machine } from '../machine.ts';
 import { startServer } from '../server.ts';
 
@@ -21,6 +23,7 @@ export class ServerMember implements Member {
   /** Identifies the latest run. */
   run = '';
   readonly #args: readonly string[];
+  readonly #spoiler = new ImageSpoiler();
   #runs = 0;
   #firstLine = 0;
 
@@ -65,7 +68,9 @@ export class ServerMember implements Member {
     this.latest = undefined;
     this.run = `${this.name} ${++this.#runs}`;
     this.#firstLine = this.machine.lines.length;
-    this.launch(this.machine.boot(), (server) => {
+    const platform = this.machine.boot();
+    this.#spoiler.draw(platform, new Prng(this.machine.world.nowUs));
+    this.launch(platform, (server) => {
       this.latest = server;
       if (!this.machine.world.hasTinySlices) return;
       server.config.set([['scheduler-slice-elements', '1']], { isLocal: true, isLoading: false });

@@ -3,6 +3,7 @@
 import type { Platform } from '../../../common/platform/platform.ts';
 import type { Server } from '../../../server/server.ts';
 import { ServerMember } from '../harness/member.ts';
+import { imageArgs } from '../images.ts';
 import type { Machine } from '../machine.ts';
 import { startServer } from '../server.ts';
 import { serverPort } from '../simulation.ts';
@@ -46,7 +47,8 @@ export class Member extends ServerMember {
       // The operator may have assigned another primary while the server was loading.
       if (this.follows !== follows) this.replicateFrom(this.follows);
     };
-    startServer(platform, ready, [...plan.args, ...replicaOf]);
+    const images = this.machine.world.environment.keepsImages ? imageArgs : [];
+    startServer(platform, ready, [...plan.args, ...images, ...replicaOf]);
   }
 
   replicateFrom(primary: Member | undefined): void {

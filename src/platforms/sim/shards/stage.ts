@@ -19,6 +19,7 @@ import type { Answer } from '../answer.ts';
 import type { Step, Stop } from '../harness/scenario.ts';
 import { Stage, usPerMs } from '../harness/stage.ts';
 import type { Topology } from '../harness/topology.ts';
+import { imageArgs } from '../images.ts';
 import { RaftMember } from '../raft/member.ts';
 import { serverPort } from '../simulation.ts';
 import { imbalanceOf } from './balance.ts';
@@ -76,7 +77,8 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
   #probes: Probes | undefined;
 
   #createGroups(): Group[] {
-    const { aheadMs, args, lateMs, sizes } = this.scenario;
+    const { aheadMs, lateMs, sizes } = this.scenario;
+    const args = [...this.scenario.args, ...(this.world.environment.keepsImages ? imageArgs : [])];
     const names = sizes.map((size, group) => {
       return Array.from({ length: size }, (_, i) => `${'abcd'[group]}${i + 1}`);
     });
