@@ -3,6 +3,7 @@
  * them, and as the figures in the README. A section that has not been measured is left out of the
  * results page and of the README.
  */
+import { median } from '../harness/statistics.ts';
 import { callTitle } from './call-titles.ts';
 import type { Measurement } from './measurement.ts';
 import type { Result, Run, Setting } from './results.ts';
@@ -158,6 +159,7 @@ function readmeFigures(run: Run): string {
   const own = (id: string, name: RegExp): string => medianIn(ownText(findIn(run, id, name)[0]));
   const [shortJob] = findIn(run, 'light', /^Short job: .* jobs$/);
   const { machine, software } = resultOf(run, usualSection.id).setting;
+  const ending = `${otherMachine(run, 'light')}.${restartFigure(run)}`;
   const speedHeads = ['Speed by CPU time: above 1, Starling is faster', 'Against Redis'];
   return unwrapped(`${table(speedHeads, libraryRows(run))}
 
@@ -167,11 +169,21 @@ In a warm test process, \`startServer()\` takes
 ${own('test-kit', /^`startServer/)}${otherMachine(run, 'test-kit')}. Importing the package and
 calling \`open()\` takes ${own('embedded', /^open$/)}${otherMachine(run, 'embedded')}. A server is
 slowest before it has warmed up: its first 200 BullMQ jobs take ${medianIn(ownText(shortJob))} of
-CPU time, which is ${ratioText(ratioToRedis(shortJob))}× Redis's speed${otherMachine(run, 'light')}.
+CPU time, which is ${ratioText(ratioToRedis(shortJob))}× Redis's speed${ending}
 
 The figures are medians or single runs, with ${software}, on ${machine}. Starling compares less well
 on a slower processor. [Performance](docs/reference/performance.md) has the spread, commit and
 method of each, and many more workloads.`);
+}
+
+/** Empty until the section has been measured. */
+function restartFigure(run: Run): string {
+  if (!run.has('restart')) return '';
+  const ratios = findIn(run, 'restart', /^SIG[A-Z]+, (?!cold|until)/).map(ratioToRedis);
+  const [low, middle, high] = [Math.min(...ratios), median(ratios), Math.max(...ratios)].map(
+    ratioText,
+  );
+  return ` With 600 MB of data, a restart is ${middle}× (${low}–${high}) as fast as Redis's.`;
 }
 
 /** The README's first figure: the mean speed of the embedded applications, and their range. */

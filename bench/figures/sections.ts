@@ -130,6 +130,16 @@ because a load can take twice as long if the hypervisor has reclaimed free pages
 of one build can differ by a factor of two or more.`,
   },
   {
+    id: 'restart',
+    title: 'Restarts',
+    program: ['restart'],
+    text: `Elapsed time from the signal to the first reply with data, with the AOF and data that
+takes about 600 MB in Redis. The AOF has been rewritten, and one key in 64 has been written since.
+Starling has a [restart image](../operations/persistence.md#the-restart-image), and the last column
+compares it with \`restart-image no\`. \`open()\` is timed from its import. The search has 100,000
+hashes with six indexed fields. Files are in the page cache unless the row says otherwise.`,
+  },
+  {
     id: 'latency',
     title: 'Latency after a start or a failover',
     program: ['latency'],

@@ -63,6 +63,7 @@ new ones have 1 KB and later 3 KB, while one old key in 20 stays in use.`,
 TTLs, or incompressible values of 2 KB. Primary and replica share two cores, and files are in the
 page cache. Two runs of one build can differ by a factor of two or more.`,
   },
+  { id: 'restart', rows: /./ },
   {
     id: 'raft',
     rows: /^(?:kill|partition|handover|write@1 leader|write@16 leader)$/,
