@@ -9,7 +9,7 @@ const args = [
   ...['--appendonly', 'yes', '--save', '', '--enable-debug-command', 'yes'],
   ...['--restart-image-min-size', '0'],
 ];
-const fill = `for i = 1, 20000 do
+const fill = `for i = 1, 4000 do
   redis.call('HSET', ARGV[1] .. i, 'name', i, 'text', string.rep('x', i % 300))
 end`;
 

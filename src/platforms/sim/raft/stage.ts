@@ -19,6 +19,7 @@ import { ServerMember } from '../harness/member.ts';
 import { drawSteps, type Scenario, type Step } from '../harness/scenario.ts';
 import { Stage, usPerMs } from '../harness/stage.ts';
 import type { Topology } from '../harness/topology.ts';
+import { imageArgs } from '../images.ts';
 import { PipelinedClient } from '../pipelined-client.ts';
 import { serverPort } from '../simulation.ts';
 import { RaftMember } from './member.ts';
@@ -94,6 +95,7 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
     const { logBytes, size } = this.scenario;
     const names = Array.from({ length: size + 1 }, (_, i) => `m${i + 1}`);
     const args = ['--raft-log-size', `${logBytes}`, '--raft-wait-timeout', '2500'];
+    if (this.world.environment.keepsImages) args.push(...imageArgs);
     args.push('--repl-diskless-sync-delay', '0');
     return names.map((name, i) => {
       return new RaftMember(
