@@ -9,6 +9,7 @@
  */
 
 import { Failure } from '../../common/platform/failure.ts';
+import { outageUsMax } from '../../database/persistence/aof/fsync-policy.ts';
 import { AppendOnlyLog } from '../../database/persistence/aof/log.ts';
 import { LogRewrite, type RewriteHost } from '../../database/persistence/aof/rewrite.ts';
 import { type SwitchedLog, switchOff, switchOn } from '../../database/persistence/aof/switch.ts';
@@ -36,6 +37,8 @@ export class ServerAof {
   /** True if the AOF was last turned on by `restart`, and not by CONFIG SET. */
   #isRestarted = false;
   #problem: string | undefined;
+  /** When there was last no `#problem`. */
+  #workedUs = 0;
 
   constructor(server: Server) {
     this.#server = server;
@@ -80,12 +83,16 @@ export class ServerAof {
   }
 
   tick(): void {
-    const { monotonicUs } = this.#server.engine;
+    const { monotonicUs, sessions } = this.#server.engine;
     if (this.#restartAtUs !== undefined && monotonicUs() >= this.#restartAtUs) this.restart();
     this.log.tick();
     this.rewrite.tick();
     this.#unlockIfUnused();
     this.#guardWrites();
+    if (this.#problem === undefined) this.#workedUs = monotonicUs();
+    else if (monotonicUs() - this.#workedUs > outageUsMax) {
+      this.#server.fsyncPolicy.freeReaders(sessions.values());
+    }
   }
 
   #unlockIfUnused(): void {

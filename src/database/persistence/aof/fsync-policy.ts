@@ -9,6 +9,8 @@
  *     recovers, so its reply waits for that. A client that was disconnected would send it again,
  *     and get an error for a write that has taken effect. Meanwhile, (2) is suspended, so that the
  *     other clients can still read.
+ * (4) Replies are sent in order, so an application with one connection cannot read during that
+ *     wait. After `outageUsMax`, a connection with further replies is therefore closed after all.
  */
 import {
   type CommitBarrier,
@@ -18,6 +20,8 @@ import {
 } from '../../engine/clients/commit-barrier.ts';
 import type { Session } from '../../engine/session.ts';
 import type { AppendOnlyLog } from './log.ts';
+
+export const outageUsMax = 10_000_000;
 
 export class FsyncPolicy implements CommitPolicy {
   /** True if `advance` may have output to release. */
@@ -50,6 +54,16 @@ export class FsyncPolicy implements CommitPolicy {
       const { carrier, heldOutput, reply } = session;
       const hasOutput = reply.length + (heldOutput?.length ?? 0) > 0;
       if (hasOutput && this.#awaitsWrite(session)) carrier.close('now');
+    }
+  }
+
+  /** Called regularly once the disk has refused writes for `outageUsMax`; see (4). */
+  freeReaders(sessions: Iterable<Session>): void {
+    if (!this.hasHolds) return;
+    for (const { carrier, heldOutput, loggedAt } of [...sessions]) {
+      if (loggedAt <= this.#log.writer.safeAt) continue;
+      const turns = heldOutput?.holds.filter(({ length }) => length > 0).length ?? 0;
+      if (turns > 1) carrier.close('now');
     }
   }
 

@@ -144,6 +144,26 @@ test('while the disk is full, writes are refused with the reason', () => {
   assert.deepEqual(server.ask('MGET', 'a', 'b'), ['2', '3']);
 });
 
+test('a long wait for the disk ends for a client that also reads, but not for one that writes', () => {
+  const server = new SimServer(11);
+  const disk = startOnDiskThatFills(server);
+  assert(server.isReady());
+  server.ask('CLIENT', 'PAUSE', 100, 'WRITE');
+  const writer = server.sendAside(['INCR', 'a']);
+  disk.isFull = true;
+  server.send(['INCR', 'b']);
+  server.advance(3000);
+  const reader = server.sendAside(['GET', 'a']);
+  server.advance(5000);
+  assert.deepEqual([writer(), reader()], [[], []]);
+  server.advance(3000);
+  assert.deepEqual([writer(), reader()], [[], 'lost']);
+  assert.deepEqual(server.ask('MGET', 'a', 'b'), ['1', '1']);
+  disk.isFull = false;
+  server.advance(500);
+  assert.deepEqual(writer(), [1]);
+});
+
 test('a reply that waits for the disk is dropped if the AOF is taken from the server', () => {
   const server = new SimServer(11);
   const disk = startOnDiskThatFills(server);
