@@ -126,7 +126,9 @@ export function loadOwnFiles(server: Server, done: Done<undefined>, arriving?: A
 /** Writes the loaded data to a new AOF. Until that is complete, no write could be made durable. */
 function createLog(server: Server, done: Done<undefined>): void {
   const { aof, engine, snapshots } = server;
-  const uncreated = fatal("Can't create the AOF from the RDB file. Exiting.");
+  const uncreated = fatal(
+    "Can't create the AOF from the RDB file. Fix the error above, or set appendonly no. Exiting.",
+  );
   if (engine.keyspace.arena.usedBytes > smallBytesMax) aof.restart();
   if (aof.rewrite.isRunning) {
     // `loading.begin` would discard what was loaded.

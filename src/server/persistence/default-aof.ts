@@ -9,6 +9,7 @@
  * (2) If the AOF belongs to another `dbfilename`, this one's is named after its own RDB file.
  * (3) The directory of that AOF shows the choice to later starts, whichever server starts first.
  * (4) A second server with the same port is meant to replace the first, so it is refused.
+ * (5) So is a server whose last run has writes that are only in the AOF which the other one uses.
  */
 import { type Done, explained, Failure } from '../../common/platform/failure.ts';
 import { publishCopyNow } from '../../database/persistence/directory/publish.ts';
@@ -17,6 +18,7 @@ import { readRecord } from '../../database/persistence/restart/record-file.ts';
 import type { Server } from '../server.ts';
 
 const usualDirectory = 'appendonlydir';
+const taken = "That file has this server's latest writes. To keep them, start this server first.";
 
 /** Applies (3) for every configuration, and (2) unless it states `appendonly yes`. */
 export function findOwnFiles(server: Server): void {
@@ -46,12 +48,19 @@ export function claimDefaultAof(server: Server, done: Done<undefined>): void {
   const mayMove = config.text('appenddirname') === usualDirectory;
   lock.take((refusal) => {
     if (refusal === undefined || !mayMove || lock.isHeldAtOwnAddress(refusal)) done(refusal);
+    else if (hasWritesInAof(server)) done(new Failure(refusal.code, `${refusal.message} ${taken}`));
     else {
       const failed = moveAside(server, portRdbName(server));
       if (failed === undefined) lock.take(done);
       else done(explained("Can't create data files beside those of another server", failed));
     }
   });
+}
+
+/** See (5). */
+function hasWritesInAof({ aof, config, platform }: Server): boolean {
+  const record = readRecord(platform.disk, recordPathOf('.', config.text('dbfilename')));
+  return record?.writer === aof.log.lock.address && record.end !== 'saved';
 }
 
 /** See (2). */

@@ -32,7 +32,7 @@ export class AofLock {
 
   /** Fails if another server has the AOF. */
   take(done: Done<undefined>): void {
-    this.#host.locks.take(this.#path, this.#detail, (result) => {
+    this.#host.locks.take(this.#path, this.address, (result) => {
       const refusal = this.#adopt(result);
       done(refusal && new Failure(refusal.code, withAdvice(refusal)));
     });
@@ -45,14 +45,14 @@ export class AofLock {
   takeNow(): Failure | undefined {
     const { config, locks, log } = this.#host;
     if (this.#directory === config.directory()) return undefined;
-    const refusal = this.#adopt(locks.takeNow(this.#path, this.#detail));
+    const refusal = this.#adopt(locks.takeNow(this.#path, this.address));
     if (refusal !== undefined) log('warning', withAdvice(refusal));
     return refusal;
   }
 
   /** True if `take` has failed because of a server with the same port or Unix socket. */
   isHeldAtOwnAddress({ message }: Failure): boolean {
-    return message.includes(`(${this.#detail})`);
+    return message.includes(`(${this.address})`);
   }
 
   /** True between taking and releasing, even if the file system has no locks. */
@@ -90,7 +90,8 @@ export class AofLock {
     return `.${this.#name.replace('/', '-')}.lock`;
   }
 
-  get #detail(): string {
+  /** Identifies this server to others in the same directory. */
+  get address(): string {
     const { config } = this.#host;
     const port = config.integer('port') || config.integer('tls-port');
     return port === 0 ? `socket ${config.text('unixsocket')}` : `port ${port}`;

@@ -125,7 +125,8 @@ export class DataFiles {
     if (survey.record !== undefined) this.#written = survey.isCurrent ? textOf(survey.record) : '-';
     this.#ownRdb(this.rdbPath);
     if (survey.mustRewrite) this.#write({});
-    this.#record = { ...this.#record, end: 'crash', finalAofBytes: undefined, embedded: undefined };
+    const ofLastRun = { finalAofBytes: undefined, isCopied: undefined, embedded: undefined };
+    this.#record = { ...this.#record, ...ofLastRun, end: 'crash' };
     return survey;
   }
 
@@ -134,6 +135,12 @@ export class DataFiles {
     const { rdb, record } = this.survey();
     if (rdb === undefined || record === undefined || record.end === 'saved') return 0;
     return changeOf(rdb, record.rdb) === 'none' ? Math.max(1, record.savedMs) : 0;
+  }
+
+  /** True if the last run's AOF is gone, as in a restore, and a `touch` would not be visible. */
+  get mayHideRestore(): boolean {
+    const { manifest, record } = this.survey();
+    return record?.isCopied === true && record.aofUse !== 'off' && manifest === undefined;
   }
 
   get #found(): Survey {
@@ -185,6 +192,7 @@ export class DataFiles {
         extent: found.aof?.extent ?? noExtent,
       },
       aofUse: loads === 'aof' ? this.#aofUse : 'off',
+      writer: (newer === 'aof' ? this.#record.writer : undefined) ?? this.#writer,
     };
     return loads;
   }
@@ -301,7 +309,11 @@ export class DataFiles {
 
   /** Called when a save is durable. */
   saved(): void {
-    this.#write({ before: undefined });
+    this.#write({ before: undefined, writer: this.#writer });
+  }
+
+  get #writer(): string | undefined {
+    return this.#start.setting === 'default' ? this.#server.aof.log.lock.address : undefined;
   }
 
   // The AOF.
@@ -389,7 +401,9 @@ export class DataFiles {
     const isDefault = setting === 'default';
     if (raft !== undefined || this.#isAofTaken || this.#recordPath === undefined) return;
     const text = textOf(record);
-    const isNeeded = hasAof || hasReaders || isDefault || this.#written !== '';
+    // An operator may add `restore-if-empty` only after a crash.
+    const hasBackup = config.text('backup-to') !== '' && (setting === 'save' || setting === 'no');
+    const isNeeded = hasAof || hasReaders || hasBackup || isDefault || this.#written !== '';
     if (!isNeeded || text === this.#written) return;
     this.#written = text;
     // If `appendonly yes` decides, a lost record costs only a copy of the RDB file.

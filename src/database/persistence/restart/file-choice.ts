@@ -18,6 +18,8 @@ export interface FoundAof {
   readonly extent: AofExtent;
   /** True if nothing was ever written to it. */
   readonly isUnused: boolean;
+  /** True if a file is missing or has lost its header, which no crash causes. */
+  readonly isDamaged: boolean;
 }
 
 export interface Survey {
@@ -83,6 +85,13 @@ const continuesAof = ({ aofUse, setting }: Facts): boolean =>
   aofUse === 'switched' ||
   (aofUse === 'sole' && setting === 'cache') ||
   ((aofUse === 'on' || aofUse === 'sole') && (setting === 'default' || setting === 'save'));
+/** True if the AOF is too short, and no crash explains that or a copy may hide a `touch`. */
+const mayBeCutBack = ({ aof, isAofChosen, newer, record }: Facts): boolean => {
+  if (newer !== 'short' || isAofChosen) return false;
+  if (aof?.isDamaged) return true;
+  const finalBytes = record?.finalAofBytes;
+  return finalBytes === undefined ? record?.isCopied === true : finalBytes !== aof?.extent[2];
+};
 
 const verdicts: readonly Row[] = [
   // At most one file has data.
@@ -126,11 +135,20 @@ const verdicts: readonly Row[] = [
     (it) => isDefault(it) && it.knowsAof && it.isRdbReplaced,
   ],
   ['rdb', 'it has been replaced', (it) => it.isRdbReplaced],
+  [
+    'neither',
+    'the AOF is shorter than the last run left it',
+    (it) => isDefault(it) && mayBeCutBack(it),
+  ],
 
   // The last run decides.
   ['rdb', 'the AOF lacks writes that it has', (it) => it.newer === 'short' && !it.isAofChosen],
   ['aof', 'the last run wrote it after its last snapshot', continuesAof],
-  ['neither', 'there is no record of the last run', (it) => isDefault(it) && !it.knowsAof],
+  [
+    'neither',
+    'the hidden record of the last run is missing or unreadable',
+    (it) => isDefault(it) && !it.knowsAof,
+  ],
   ['rdb', 'the last run did not use the AOF', () => true],
 ];
 
@@ -192,7 +210,7 @@ function growthOf({ aof, record }: Pick<Survey, 'aof' | 'record'>): number {
 export function changeOf(found: Stamp | undefined, recorded: Stamp | undefined): Change {
   if (found?.fingerprint !== recorded?.fingerprint) return 'replaced';
   const [foundMs, recordedMs] = [found?.modifiedMs ?? 0, recorded?.modifiedMs ?? 0];
-  // An archive keeps only whole seconds, and other tools round to a millisecond.
-  const precisionMs = foundMs % 1000 === 0 ? 1000 : 2;
+  // ZIP and FAT keep only even seconds, tar whole seconds, and other tools milliseconds.
+  const precisionMs = [2000, 1000].find((stepMs) => foundMs % stepMs === 0) ?? 2;
   return Math.abs(foundMs - recordedMs) < precisionMs ? 'none' : 'touched';
 }

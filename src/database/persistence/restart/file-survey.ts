@@ -5,6 +5,7 @@ import type { Disk } from '../../../common/platform/disk.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import { type AofDirectory, isMissing } from '../aof/directory.ts';
 import {
+  emptinessError,
   isEmpty,
   lastIncrement,
   loadedFiles,
@@ -85,6 +86,7 @@ function applied(
     before: undefined,
     ...(isRdbCopy && { rdb: stampOf(rdb) }),
     ...(isAofCopy && { manifest }),
+    ...(!hasTimes && { isCopied: true }),
     peers: peers && {
       ...peers,
       isRdbOwn: peers.isRdbOwn && rdbChange === 'none',
@@ -139,13 +141,16 @@ export function surveyAof(directory: AofDirectory, manifest: Manifest): FoundAof
   let bytes = 0;
   // An AOF that is empty after a rewrite records that the data was deleted.
   let isUnused = files.length === 2 && files.every(({ sequence }) => sequence === 1);
-  for (const path of paths) {
+  let isDamaged = false;
+  for (const [i, path] of paths.entries()) {
     const stat = disk.statNow(path);
     if (!(stat instanceof Failure)) bytes += stat.sizeBytes;
+    isDamaged ||=
+      stat instanceof Failure || Boolean(files[i] && emptinessError(files[i], stat.sizeBytes));
     isUnused &&= !(stat instanceof Failure) && hasNoData(disk, path, stat.sizeBytes);
   }
   const increment = lastIncrement(manifest)?.sequence ?? 0;
-  return { extent: [manifest.base?.sequence ?? 0, increment, bytes], isUnused };
+  return { extent: [manifest.base?.sequence ?? 0, increment, bytes], isUnused, isDamaged };
 }
 
 function hasNoData(disk: Disk, path: string, sizeBytes: number): boolean {

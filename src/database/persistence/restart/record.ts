@@ -22,6 +22,10 @@ export interface RunRecord {
   readonly end: RunEnd;
   /** The size of the AOF at a shutdown. With any other size, someone has edited it. */
   readonly finalAofBytes?: number | undefined;
+  /** True from a copy without times, which could hide a `touch`, until a start has loaded data. */
+  readonly isCopied?: boolean | undefined;
+  /** The address of the first server without options whose writes may be only in the AOF. */
+  readonly writer?: string | undefined;
   readonly embedded?: EmbeddedRecord | undefined;
   /** Only a server that has taken part in replication has this. */
   readonly peers?: PeerRecord | undefined;

@@ -127,8 +127,6 @@ for (const isNamed of [true, false]) {
     const shard = `shard-${String(node.ask('CLUSTER', 'MYSHARDID')).slice(0, 12)}`;
     if (!isNamed) node.args += ` --restore-from s3://bucket/${shard} --restore-if-empty yes`;
     for (const keys of [2, 3]) {
-      // The record of its files is kept only with `restore-if-empty`.
-      if (!isNamed && keys === 2) node.shutDown();
       node.machine.stop();
       node.start();
       // The uploads resume when the former run has not answered.
@@ -181,3 +179,27 @@ test('a copy of the directory without times still yields to the backup, until to
   copy.machine.disk.setModified('/dump.rdb', site.world.wallMs);
   assert.equal(copy.start().ask('DBSIZE'), 2);
 });
+
+for (const choice of ['file', 'backup']) {
+  test(`if a copy may hide the restore of the RDB file, the operator chooses (${choice})`, () => {
+    const site = new Site();
+    const original = site.start(`${recipe} --save 3600 1 --appendonly yes`);
+    original.ask('SET', 'saved', 1);
+    original.ask('SAVE');
+    site.live(2);
+    original.ask('SET', 'later', 1);
+    site.live(4);
+    original.machine.stop();
+    site.live(1);
+    const copy = site.add(original.args).start((platform) => {
+      original.copyTo(platform);
+      platform.disk.renameNow('/appendonlydir', '/away');
+    });
+    assert.deepEqual([copy.isUp, copy.start().isUp], [false, false]);
+    assert.match(copy.refusal, /dump\.rdb may have been restored.*touch.*move the file away/);
+    const { disk } = copy.machine;
+    if (choice === 'file') disk.setModified('/dump.rdb', site.world.wallMs);
+    else disk.unlink('/dump.rdb');
+    assert.equal(copy.start().ask('DBSIZE'), choice === 'file' ? 1 : 2);
+  });
+}

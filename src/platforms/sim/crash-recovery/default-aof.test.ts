@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Failure, failure } from '../../../common/platform/failure.ts';
+import { holderText, type Locks, lockedCode } from '../../../common/platform/locks.ts';
 import type { Platform } from '../../../common/platform/platform.ts';
 import { FaultyDisk } from '../platform/faulty-disk.ts';
 import { putFile, SimServer } from '../testing.ts';
@@ -133,6 +134,86 @@ for (const [args, keys] of [
       }
       assert.equal(node.restart(args), keys);
     }
+  });
+}
+
+test('a copy that has rounded the times to even seconds has touched no file', () => {
+  for (let delayMs = 0; delayMs < 2000; delayMs += 500) {
+    const node = plainServer();
+    node.advance(700 + delayMs);
+    node.ask('SAVE');
+    node.fill(30);
+    node.machine.stop();
+    const { disk } = node.machine.boot();
+    for (const path of node.paths()) {
+      const stat = disk.statNow(path);
+      assert(!(stat instanceof Failure));
+      node.machine.disk.setModified(path, 2000 * Math.ceil(stat.modifiedMs / 2000));
+    }
+    assert.equal(node.restart(), 30);
+  }
+});
+
+for (const [end, isCopied, keys] of [
+  ['SHUTDOWN', false, undefined],
+  ['SHUTDOWN', true, undefined],
+  ['SAVE', true, undefined],
+  // A power failure explains this one.
+  ['SAVE', false, 30],
+] as const) {
+  test(`an older AOF without a visible touch, after ${end} (copied: ${isCopied})`, () => {
+    const node = plainServer();
+    const increment = '/appendonlydir/appendonly.aof.1.incr.aof';
+    const older = node.content(increment).slice();
+    node.fill(30);
+    node.ask(end);
+    const putBack: Prepare = (platform) => {
+      for (const path of isCopied ? node.paths() : []) {
+        node.machine.disk.setModified(path, node.world.wallMs);
+      }
+      return putFile(platform, increment, older);
+    };
+    assert.deepEqual([node.restart([], putBack), node.restart()], [keys, keys]);
+    if (keys !== undefined) return;
+    assert.match(node.machine.lines.join(), /the AOF is shorter than the last run left it/);
+    assert.deepEqual([node.restart(['--appendonly', 'yes']), node.restart()], [20, 20]);
+  });
+}
+
+test('an AOF that has lost its base is not replaced by an older RDB file', () => {
+  const base = '/appendonlydir/appendonly.aof.1.base.rdb';
+  const damages: Prepare[] = [
+    (platform) => putFile(platform, base, new Uint8Array(0)),
+    ({ disk }) => void disk.unlinkNow(base),
+  ];
+  for (const damage of damages) {
+    const node = plainServer();
+    node.ask('SAVE');
+    node.ask('SET', 'last', 1);
+    assert.equal(node.restart([], damage), undefined);
+  }
+});
+
+/** Makes it seem that the server with port 6380 is using the usual AOF. */
+function besideAnother(platform: Platform): Platform {
+  const { locks } = platform;
+  const take: Locks['take'] = (path, detail, done) => {
+    if (path.includes('dump')) locks.take(path, detail, done);
+    else done(new Failure(lockedCode, holderText(1, 'host', 'port 6380')));
+  };
+  return { ...platform, locks: { take, takeNow: (path, detail) => locks.takeNow(path, detail) } };
+}
+
+for (const end of ['PING', 'SHUTDOWN']) {
+  test(`a server whose AOF another one has taken never starts with less data (${end})`, () => {
+    const node = plainServer();
+    node.ask(end);
+    if (node.machine.isRunning) node.machine.stop();
+    node.start(['--port', '6380']);
+    assert(node.isReady());
+    assert.equal(node.restart([], besideAnother), end === 'SHUTDOWN' ? 20 : undefined);
+    assert.equal(/start this server first/.test(node.machine.lines.join()), end === 'PING');
+    assert.equal(node.restart(), 20);
   });
 }
 

@@ -165,7 +165,11 @@ export interface RestoreHost extends ServiceHost {
     readonly target: { readonly store: BackupStore } | undefined;
     admission(): AdmissionSteps | undefined;
   };
-  readonly dataFiles: { readonly outdatedRdbMs: number };
+  readonly dataFiles: {
+    readonly rdbPath: string;
+    readonly outdatedRdbMs: number;
+    readonly mayHideRestore: boolean;
+  };
   readonly cluster: BackupHost['cluster'];
   readonly scripting: { readonly functions: { clear(): void } };
   /** Undefined outside Raft mode. `restoring` returns an error message on failure. */

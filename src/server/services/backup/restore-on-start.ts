@@ -14,6 +14,7 @@
  *     since, is always loaded.
  * (6) With save points, only the file's own history can overrule it, and only if it is restorable.
  * (7) If the server has run before, a destination without its backup is probably not mounted.
+ * (8) If the file may be a restore whose `touch` a copy has hidden, the operator chooses.
  */
 
 import { touchCommand } from '../../../common/base/shell.ts';
@@ -293,14 +294,10 @@ function startWithoutBackup(server: RestoreHost, done: Found): void {
     if (names instanceof Failure) refuse(done, `${destination}: ${names.message}`);
     else if (ownRdbMs(server) > 0 && names.includes(ownName)) loadOwnFiles(server, done);
     else if (ownRdbMs(server) > 0) {
-      const touch = touchCommand(
-        server.platform.host.currentDirectory(),
-        config.text('dbfilename'),
-      );
       refuse(
         done,
         `${destination} lacks this server's backup, which may be newer than the RDB file. ` +
-          `Mount the destination, or run ${touch} to load that file`,
+          `Mount the destination, or run ${touchRdb(server)} to load that file`,
       );
     } else if (others.length > 0) {
       refuse(
@@ -318,12 +315,16 @@ function startWithoutBackup(server: RestoreHost, done: Found): void {
   });
 }
 
+function touchRdb({ config, platform }: RestoreHost): string {
+  return touchCommand(platform.host.currentDirectory(), config.text('dbfilename'));
+}
+
 function restoreFrom(
   server: RestoreHost,
   { source, to }: { readonly source: BackupSource; readonly to: number | undefined },
   done: Found,
 ): void {
-  const { log } = server;
+  const { dataFiles, log } = server;
   const plan = planFor(source.files, to);
   if (plan instanceof Failure) {
     refuse(done, plan.message + (plan.code === gapCode ? gapHint : ''));
@@ -333,7 +334,16 @@ function restoreFrom(
     loadOwnFiles(server, done);
     return;
   }
-  log.write('notice', `The recovery point is ${pointText(recoveryPointMs(plan))}`);
+  const point = pointText(recoveryPointMs(plan));
+  if (ownRdbMs(server) > 0 && dataFiles.mayHideRestore) {
+    refuse(
+      done,
+      `${dataFiles.rdbPath} may have been restored, but the backup of ${point} is newer. To load ` +
+        `the file, run ${touchRdb(server)}. To restore the backup, move the file away`,
+    );
+    return;
+  }
+  log.write('notice', `The recovery point is ${point}`);
   restoreSettings(server, { source, to, continued: source }, (failed) =>
     failed === undefined ? restoreData(server, { ...source, plan }, done) : done(failed),
   );

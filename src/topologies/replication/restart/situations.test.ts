@@ -24,12 +24,12 @@ import { judgeFiles, judgeSource, type LoadFacts } from './verdict.ts';
 
 /** The server last wrote its files at time 100. Operators act at time 200. */
 const rdb: FoundRdb = { fingerprint: '9 saved', isEmpty: false, modifiedMs: 100 };
-const aof: FoundAof = { extent: [2, 2, 500], isUnused: false };
+const aof: FoundAof = { extent: [2, 2, 500], isUnused: false, isDamaged: false };
 const manifest = { fingerprint: 'manifest', modifiedMs: 100 };
 const touchedRdb = { rdb: { ...rdb, modifiedMs: 200 } };
 const otherRdb = { rdb: { ...rdb, fingerprint: '9 backup', modifiedMs: 200 } };
 const touchedAof = { manifest: { ...manifest, modifiedMs: 200 } };
-const unusedAof = { aof: { extent: [1, 1, 90], isUnused: true } } as const;
+const unusedAof = { aof: { extent: [1, 1, 90], isUnused: true, isDamaged: false } } as const;
 const [noRdb, noAof] = [{ rdb: undefined }, { aof: undefined, manifest: undefined }];
 const noRecord = { record: undefined, knowsAof: false };
 
@@ -66,7 +66,7 @@ const choices: readonly (readonly [name: string, Survey, loads: string])[] = [
   ],
   [
     'an older directory that was copied over an unused AOF',
-    { ...after('off', 'rdb', 0), aof: { extent: [2, 2, 90], isUnused: true } },
+    { ...after('off', 'rdb', 0), aof: { extent: [2, 2, 90], isUnused: true, isDamaged: false } },
     'rdb rdb rdb rdb rdb rdb',
   ],
 
