@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
@@ -18,6 +19,7 @@ import { Prng } from '../../../src/common/base/prng.ts';
 import type { Reply } from '../../../src/common/resp/reply.ts';
 import { ReplyParser } from '../../../src/common/resp/reply-parser.ts';
 import { until } from '../../until.ts';
+import { freePort } from '../ports.ts';
 
 type Words = readonly (string | number)[];
 
@@ -34,8 +36,11 @@ class Processes {
     });
   }
 
-  async open(): Promise<OpenDatabase> {
-    const settings = settingsOf({ inline: true, keepsProcess: true, appendfsync: 'no' }, false);
+  async open(options: object = {}): Promise<OpenDatabase> {
+    const settings = settingsOf(
+      { inline: true, keepsProcess: true, appendfsync: 'no', ...options },
+      false,
+    );
     const db: OpenDatabase = new OpenDatabase(this.directory, settings, () => this.all.delete(db));
     this.all.add(db);
     await db.start();
@@ -343,6 +348,39 @@ test('if the handover cannot be saved, clients are closed and calls still run on
   const count = db.call('INCR', 'n');
   await Promise.all([handOver(), once(client.socket, 'close')]);
   assert.equal(await count, 1);
+});
+
+test('a blocked client that leaves during the pause pops nothing', async (t) => {
+  const { client: other, db, first, processes } = await follower(t);
+  const client = processes.connect(db);
+  await other.run('PING');
+  client.send('BLPOP', 'jobs', 0);
+  await until(async () => /blocked_clients:1/.test(await first.call('INFO', 'clients')));
+  // The push waits at the old owner, and runs as soon as its session has resumed.
+  await first.call('CLIENT', 'PAUSE', 600_000, 'WRITE');
+  other.send('RPUSH', 'jobs', 'job');
+  await first.close();
+  await Promise.all([once(client.socket.end(), 'close'), other.next()]);
+  assert.equal(await other.run('LLEN', 'jobs'), 1);
+});
+
+test("a client of the next owner's port cannot publish before the subscribers are back", async (t) => {
+  const [processes, port] = [new Processes(t), await freePort()];
+  const first = await processes.open();
+  const directives = { 'key-load-delay': 1000, 'loading-process-events-interval-bytes': 1024 };
+  const subscriber = processes.connect(await processes.open({ port, directives }));
+  await subscriber.run('SUBSCRIBE', 'news');
+  await Promise.all(Array.from({ length: 300 }, (_, i) => first.call('SET', i, i)));
+  await first.close();
+  const publisher = await until(async () => {
+    const socket = connect(port, '127.0.0.1');
+    return (await once(socket, 'connect').then(Boolean, () => false)) && new Client(socket);
+  });
+  processes.clients.push(publisher);
+  let reply: unknown;
+  do reply = await publisher.run('PUBLISH', 'news', 'text');
+  while (String(reply).startsWith('LOADING'));
+  assert.deepEqual([reply, await subscriber.run('PING')], [1, ['message', 'news', 'text']]);
 });
 
 test('a session that the server has ended is not resumed', async (t) => {

@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { byteText } from '../../../common/base/byte-text.ts';
 import { Failure } from '../../../common/platform/failure.ts';
 import type { Connection } from '../../../common/platform/network.ts';
+import { replyErrors } from '../../../database/engine/reply-error.ts';
 import { privateName } from '../../../host/local-socket.ts';
 import { ClientConnection } from '../../../server/clients/connection.ts';
 import type { Server } from '../../../server/server.ts';
@@ -37,7 +38,7 @@ import { CarriedLink, type LinkHost } from './carried-link.ts';
 import { restoreSetUp, saveSetUp } from './set-up.ts';
 
 const processCheckMs = 100;
-const noInput = { bytes: new Uint8Array(0), deadlineMs: 0 };
+const noInput = { bytes: new Uint8Array(0), isBlocked: false, deadlineMs: 0 };
 
 export class Handover {
   readonly #server: Server;
@@ -66,6 +67,8 @@ export class Handover {
     if (saved === undefined || !sessions?.length) return;
     this.#saved = { ...saved, sessions };
     server.clients.numberFrom(saved.nextId);
+    // See (1). A client of the TCP port could otherwise publish while the data is loading.
+    server.engine.pubsub.refusal = () => replyErrors.loading;
   }
 
   /** Call when the data has been loaded; see (1). */
@@ -74,6 +77,7 @@ export class Handover {
     const server = this.#server;
     this.#saved = undefined;
     if (saved === undefined) return;
+    server.engine.pubsub.refusal = undefined;
     server.event(() => {
       restoreSetUp(server, saved.setUp);
       const restored = saved.sessions.flatMap((one) => this.#restoreSession(one)?.session ?? []);
@@ -159,7 +163,7 @@ export class Handover {
     if (process !== this.#start.process) this.#shared();
   }
 
-  #resume(socket: Connection, { from, token }: Greeting): void {
+  #resume(socket: Connection, { from, hasEnded, token }: Greeting): void {
     const link = this.#links.get(token);
     const connection = link?.isAttached === false ? link.connection : undefined;
     if (connection === undefined || typeof from !== 'number' || !link?.attach(socket, from)) {
@@ -169,7 +173,12 @@ export class Handover {
       socket.end();
       return;
     }
-    const { bytes, deadlineMs } = link.given.input;
+    const { bytes, deadlineMs, isBlocked } = link.given.input;
+    // Without the pause, the command would have been abandoned before it could pop anything.
+    if (isBlocked && hasEnded) {
+      connection.close('afterReplies');
+      return;
+    }
     withDeadline(this.#server.engine, connection.session, deadlineMs, () => {
       if (bytes.length > 0) connection.runInput(bytes, 0, bytes.length);
     });
@@ -200,7 +209,8 @@ export class Handover {
     if (session.isClosing || unread.length !== connection.queryBytes) return undefined;
     const first = blocked === undefined ? [] : [encode(wordsOf(blocked.command))];
     const bytes = Buffer.concat([...first, unread]);
-    const streams = link.leave({ bytes, deadlineMs: blocked?.deadlineMs ?? 0 });
+    const isBlocked = blocked !== undefined && blocked.reason === undefined;
+    const streams = link.leave({ bytes, isBlocked, deadlineMs: blocked?.deadlineMs ?? 0 });
     // The sessions of the owner's own process end with its server.
     if (link.given.process === this.#start.process) return undefined;
     return { ...streams, id, state: recordWhole(this.#server.engine, session), fieldSets };

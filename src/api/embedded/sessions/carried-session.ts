@@ -155,7 +155,8 @@ export class CarriedSession {
     const { process, timeoutMs } = this.#owners;
     const resumed = this.#isAbandoned ? 'closed' : this.#receivedBytes;
     const from = this.#run === undefined ? 'new' : resumed;
-    socket.write(encodeGreeting({ token: this.#token, process, timeoutMs, from }));
+    const hasEnded = this.#isEnding;
+    socket.write(encodeGreeting({ token: this.#token, process, timeoutMs, from, hasEnded }));
     return true;
   }
 

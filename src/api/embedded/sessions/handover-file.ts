@@ -13,9 +13,11 @@ import { privateName } from '../../../host/local-socket.ts';
 import { attempt, attemptVoid } from '../../../platforms/node/failures.ts';
 import { readRecord, writeRecord } from '../records.ts';
 
-/** Requests that a server has read but not run. The first may have been blocked. */
+/** Requests that a server has read but not run. */
 export interface WaitingInput {
   readonly bytes: Uint8Array;
+  /** True if the first is a command such as BLPOP that has blocked. */
+  readonly isBlocked: boolean;
   /** The deadline of the blocked command, or 0. */
   readonly deadlineMs: number;
 }

@@ -17,6 +17,8 @@ export interface Greeting {
   readonly timeoutMs: number;
   /** To resume the session, the number of bytes that the client has received in it. */
   readonly from: number | 'new' | 'closed';
+  /** True if the client has closed its sending side. */
+  readonly hasEnded: boolean;
 }
 
 export type Answer =
@@ -47,22 +49,31 @@ export interface Frames {
 export const goneAnswer = Buffer.from('-GONE\r\n');
 
 const command = 'STARLING.SESSION';
-const greetingLine = /^STARLING\.SESSION (\w+) ([\w-]+\.lock) ([1-9]\d*) (\d+|new|closed)\r\n/;
+const greetingLine =
+  /^STARLING\.SESSION (\w+) ([\w-]+\.lock) ([1-9]\d*) (\d+|new|closed)( ended)?\r\n/;
 const greetingBytesMax = 200;
 const countBytes = 6;
 const headerBytes = 1 + 2 * countBytes;
 
-export function encodeGreeting({ from, process, timeoutMs, token }: Greeting): Buffer {
-  return Buffer.from(`${command} ${token} ${process} ${Math.ceil(timeoutMs)} ${from}\r\n`);
+export function encodeGreeting({ from, hasEnded, process, timeoutMs, token }: Greeting): Buffer {
+  const words = [command, token, process, Math.ceil(timeoutMs), from];
+  return Buffer.from(`${words.join(' ')}${hasEnded ? ' ended' : ''}\r\n`);
 }
 
 /** Returns undefined unless the first bytes of a connection begin with a greeting. */
 export function decodeGreeting(bytes: Uint8Array): (Greeting & { length: number }) | undefined {
   const found = greetingLine.exec(String.fromCharCode(...bytes.subarray(0, greetingBytesMax)));
   if (found === null) return undefined;
-  const [{ length }, token, process, timeoutMs, word] = found;
+  const [{ length }, token, process, timeoutMs, word, ended] = found;
   const from = word === 'new' || word === 'closed' ? word : Number(word);
-  return { token, process, timeoutMs: Number(timeoutMs), from, length };
+  return {
+    token,
+    process,
+    timeoutMs: Number(timeoutMs),
+    from,
+    hasEnded: ended !== undefined,
+    length,
+  };
 }
 
 export function encodeAnswer(run: string, readBytes: number): Buffer {
