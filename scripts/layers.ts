@@ -58,6 +58,7 @@ export const layers: readonly Layer[] = [
 /** The libraries that each directory may import. They are bundled into the package. */
 export const bundledLibraries: Readonly<Record<string, readonly string[]>> = {
   'api/browser': ['@noble/hashes'],
+  'api/embedded': ['ioredis'],
   'common/base': ['@noble/hashes', 'ipaddr.js'],
   'platforms/node': [
     '@aws-sdk/client-s3',

@@ -3,6 +3,7 @@
  *
  *   embedded.js, embedded.cjs       the API for `import` and for `require`, with types
  *   embedded-module.js              the API for bundlers
+ *   embedded-client.cjs             the client for a server's URL (`client-library.ts`)
  *   embedded-HASH.cjs               the server thread's program, as one compressed string
  *   embedded-HASH.cjs.*.cache       the V8 code cache of that program, also compressed
  *
@@ -17,6 +18,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { deflateRaw } from 'node:zlib';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { clientFile, clientLibrary, separateClient } from './client-library.ts';
 import { declarationsOf } from './declarations.ts';
 import { deferredImports } from './deferred.ts';
 import { withNodeCheck } from './node-check.ts';
@@ -49,12 +51,15 @@ export async function embeddedFiles(parts: EmbeddedParts): Promise<Record<string
       minifyWhitespace: true,
       lineLimit: 200,
       external: [`./${script}`],
-      plugins: [programCode(locator(script), script, unpacker)],
+      // Jest has no `import()` in CommonJS.
+      supported: { 'dynamic-import': !name.endsWith('.cjs') },
+      plugins: [separateClient, programCode(locator(script), script, unpacker)],
     });
     return [name, outputFiles[0].text];
   });
   return {
     ...Object.fromEntries(await Promise.all(forms)),
+    [clientFile]: await clientLibrary(parts.sources, parts.options),
     'embedded.d.ts': types,
     'embedded.d.cts': types,
     [script]: `module.exports = { program: '${packed}' };\n`,

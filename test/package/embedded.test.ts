@@ -88,7 +88,7 @@ test('the entry point has no code of the test kit or the simulator', () => {
       const { program } = createRequire(import.meta.url)(join(home, name));
       return inflateRawSync(Buffer.from(program, 'base64')).toString('latin1');
     });
-  assert.equal(texts.length, 4);
+  assert.equal(texts.length, 5);
   for (const text of texts) assert.doesNotMatch(text, /loseNextReply|runUntil|main\.cjs/);
 });
 

@@ -30,7 +30,7 @@ import type { Line } from './ordered-calls.ts';
 import { ReplyError, rejectWithFrames } from './reply-error.ts';
 import { encode } from './request.ts';
 
-/** A `net.Socket` or an `InProcessSocket`. */
+/** A socket, or a `ClientStream`, which emits parsed replies instead of data. */
 export interface Stream extends EventEmitter {
   readonly destroyed: boolean;
   /** See (7). */
@@ -447,7 +447,7 @@ export class Calls implements Line {
       if (this.#stream !== stream) return;
       if (this.#state === 'greeting') this.#reopen();
       else if (this.#interrupted !== undefined) this.#endInterruption();
-      else this.#lose(new Error(`The command may or may not have run: ${why}`));
+      else this.#lose(inDoubt(why));
     });
     stream.on('data', (bytes: Buffer) => {
       const isText = this.#first?.isBinary === false && this.#first.queued === 0;
@@ -461,12 +461,22 @@ export class Calls implements Line {
         const reply = parser.next(bytes, at, bytes.length);
         if (reply === undefined) return;
         if (reply.is === 'broken') this.#lose(new Error(`Invalid reply: ${reply.reason}`));
-        else if (reply.is === 'push' && this.#interrupted !== undefined) this.#endInterruption();
-        else if (reply.is === 'push') this.#reopen();
-        else if (this.#state === 'greeting') this.#greeted(reply);
-        else this.#settle(reply);
+        else this.#receive(reply);
       }
     });
+    stream.on('reply', (reply: Reply) => this.#stream === stream && this.#receive(reply));
+    stream.on('unanswered', ({ message }: Error) => {
+      if (this.#stream !== stream) return;
+      if (this.#state === 'greeting') this.#reopen();
+      else this.#next()?.reject(inDoubt(message));
+    });
+  }
+
+  #receive(reply: Reply): void {
+    if (reply.is === 'push' && this.#interrupted !== undefined) this.#endInterruption();
+    else if (reply.is === 'push') this.#reopen();
+    else if (this.#state === 'greeting') this.#greeted(reply);
+    else this.#settle(reply);
   }
 
   #settle(reply: Reply): void {
@@ -526,6 +536,10 @@ function endOf(pending: Pending | undefined): Promise<void> {
     pending.resolve = (value) => done(resolve(value));
     pending.reject = (error) => done(reject(error));
   });
+}
+
+function inDoubt(why: string): Error {
+  return new Error(`The command may or may not have run: ${why}`);
 }
 
 function checkedCommands(commands: unknown): readonly (readonly unknown[])[] {

@@ -67,9 +67,14 @@ export interface OpenOptions {
   readonly keepsProcess?: boolean;
   /**
    * How long to wait for another process that owns the data to load it and reply, or for a
-   * server to come back. The default is 60000.
+   * server to come back or reply. It does not limit a blocking command. The default is 60000.
    */
   readonly timeoutMs?: number;
+  /**
+   * Options of Node's `tls.connect` for a `rediss://` URL, such as `ca`, `cert`, `key` and
+   * `rejectUnauthorized`. It has no effect on a directory.
+   */
+  readonly tls?: object;
   /**
    * Accepts a directory on NFS, SMB, FUSE or a similar file system. You must then ensure that only
    * one machine uses the directory, because two would corrupt it.
@@ -188,7 +193,10 @@ export interface Database extends Emitter {
    * password separately.
    */
   readonly url: string;
-  /** Options for `new Redis()` of ioredis, and for BullMQ. A server's `path` is empty. */
+  /**
+   * Options for `new Redis()` of ioredis, and for BullMQ. A server's `path` is empty. It throws for
+   * a cluster.
+   */
   readonly ioredis: {
     path: string;
     host?: string;
@@ -197,8 +205,10 @@ export interface Database extends Emitter {
     username?: string;
     password?: string;
     tls?: { servername?: string };
+    name?: string;
+    sentinels?: { host: string; port: number }[];
   };
-  /** Options for `createClient()` of node-redis. */
+  /** Options for `createClient()` of node-redis. It throws for a cluster or a Sentinel. */
   readonly nodeRedis: {
     url?: string;
     socket?: { path: string; tls: false } | { tls: true; servername?: string };
@@ -247,7 +257,8 @@ export interface Database extends Emitter {
  * Opens the database in a directory, which is created if necessary. The first process to open it
  * runs the server on a thread, and other processes connect to that server. Opening a directory that
  * is already open in this process returns the same object. `':memory:'` opens a new, private
- * database that keeps nothing. A `redis://` or `rediss://` URL connects to that server instead.
+ * database that keeps nothing. A `redis://` or `rediss://` URL connects to that server, cluster or
+ * Sentinel instead.
  */
 export function open(
   directory: string | URL,

@@ -27,9 +27,9 @@ interface Entry {
 /** The number in the name must change whenever `Entry` does. */
 const tableKey = Symbol.for('starling.databases.7');
 
-const serversKey = Symbol.for('starling.servers.1');
+const serversKey = Symbol.for('starling.servers.2');
 /** `inline` only asks for speed, so an application need not drop it when it moves to a server. */
-const serverOptions = new Set(['inline', 'keepsProcess', 'timeoutMs']);
+const serverOptions = new Set(['inline', 'keepsProcess', 'timeoutMs', 'tls']);
 
 function table<Value = Entry>(key = tableKey as symbol): Map<string, Value> {
   if (!(key in Worker)) Object.defineProperty(Worker, key, { value: new Map() });
@@ -113,6 +113,9 @@ function openServer(url: string, options: object): Promise<Database> {
   const entries = table<{ database: RemoteDatabase; opened: Promise<Database> }>(serversKey);
   const known = entries.get(url);
   if (known !== undefined && !known.database.isClosing) {
+    const { tls } = settings;
+    if (tls !== undefined && !isDeepStrictEqual({ ...known.database.settings.tls }, { ...tls }))
+      throw new Error('The server is already open with another tls option. Close it first');
     known.database.users++;
     return known.opened;
   }

@@ -1,40 +1,22 @@
 /**
  * What `open` returns for the URL of a server. It has the methods of an embedded database, so that
- * an application moves to a server by changing one string.
+ * an application moves to a server by changing one string. `remote/` makes the connections.
  *
  * (1) `open` rejects at once if the server cannot be used. Later calls wait for it to come back.
  * (2) No message contains the URL, which may have a password.
  */
-import { once } from 'node:events';
-import { isIP, type Socket } from 'node:net';
 import { delayMsMax } from '../../common/platform/clock.ts';
-import { ownClient } from '../../host/in-process/client-options.ts';
-import {
-  clearInterval,
-  clearTimeout,
-  monotonicMs,
-  setInterval,
-  setTimeout,
-} from '../../platforms/node/timers.ts';
+import { clearInterval, setInterval } from '../../platforms/node/timers.ts';
 import { Caller } from './caller.ts';
+import type { Stream } from './calls.ts';
 import { Connections } from './connections.ts';
 import type { Database } from './index.ts';
 import { onProcessEnd } from './process-end.ts';
-import { pause } from './roles.ts';
+import type { RemoteServer } from './remote/client-library.ts';
 import type { Settings } from './settings.ts';
 
-interface Endpoint {
-  readonly host: string;
-  readonly port: number;
-  readonly isTls: boolean;
-  readonly username: string;
-  readonly password: string;
-  readonly db: number;
-}
-
-const retryMs = 100;
-const attemptMsMax = 10_000;
-const keepAliveMs = 30_000;
+/** How many connections in a row may be lost between becoming ready and their first reply. */
+const failuresMax = 10;
 
 export function isServerUrl(text: unknown): boolean {
   return /^(?:redis|valkey)s?:\/\//i.test(String(text));
@@ -42,28 +24,19 @@ export function isServerUrl(text: unknown): boolean {
 
 export class RemoteDatabase extends Caller implements Database {
   readonly isOwner = false;
-  protected readonly connections: Connections;
+  readonly settings: Settings;
+  protected readonly connections = new Connections((failures) => this.#connect(failures), '');
   readonly #url: string;
-  readonly #endpoint: Endpoint;
-  readonly #timeoutMs: number;
-  readonly #hold: NodeJS.Timeout;
+  readonly #hold = setInterval(() => {}, delayMsMax);
   readonly #closing = new AbortController();
   readonly #offProcessEnd: () => void;
-  #isOpen = false;
+  /** Set by `start`. */
+  #server!: RemoteServer;
 
-  constructor(url: string, { keepsProcess, timeoutMs }: Settings) {
+  constructor(url: string, settings: Settings) {
     super();
-    this.#endpoint = endpointOf(url);
+    this.settings = settings;
     this.#url = url.replace(/^valkey/i, 'redis');
-    this.#timeoutMs = timeoutMs;
-    const { db, password, username } = this.#endpoint;
-    this.connections = new Connections((failures) => this.#connect(failures), '');
-    this.connections.shared.beginWith([
-      ...(username + password === '' ? [] : [['AUTH', ...(username ? [username] : []), password]]),
-      ...(db === 0 ? [] : [['SELECT', db]]),
-    ]);
-    this.#hold = setInterval(() => {}, delayMsMax);
-    if (!keepsProcess) this.#hold.unref();
     this.#offProcessEnd = onProcessEnd({
       needsSignals: false,
       beforeExit() {},
@@ -80,19 +53,24 @@ export class RemoteDatabase extends Caller implements Database {
   }
 
   get ioredis(): Database['ioredis'] {
-    const { db, host, isTls, password, port, username } = this.#endpoint;
-    return {
-      ...{ path: '', host, port, db },
-      ...(username !== '' && { username }),
-      ...(password !== '' && { password }),
-      ...(isTls && { tls: serverNameOf(host) }),
+    const { mode, options } = this.#server;
+    if (mode === 'cluster') throw needsOtherClient('db.ioredis', 'a cluster', 'new Cluster()');
+    const { sentinels, tls } = options;
+    // Clients modify their options.
+    const copies = {
+      ...(tls && { tls: { ...tls } }),
+      ...(sentinels && { sentinels: [...sentinels] }),
     };
+    return { path: '', ...options, ...copies } as Database['ioredis'];
   }
 
   get nodeRedis(): Database['nodeRedis'] {
-    const { host, isTls } = this.#endpoint;
-    const socket = { tls: true as const, ...serverNameOf(host) };
-    return { url: this.#url, ...(isTls && { socket }) };
+    const { mode, options } = this.#server;
+    if (mode === 'cluster') throw needsOtherClient('db.nodeRedis', 'a cluster', 'createCluster()');
+    if (mode === 'sentinel')
+      throw needsOtherClient('db.nodeRedis', 'a Sentinel', 'createSentinel()');
+    const socket = { ...(options.tls as object), tls: true as const };
+    return { url: this.#url, ...(options.tls && { socket }) };
   }
 
   async copy(): Promise<void> {
@@ -101,19 +79,29 @@ export class RemoteDatabase extends Caller implements Database {
 
   /** See (1). */
   async start(): Promise<void> {
-    const timeout = new Error(`it has not replied for ${this.#timeoutMs} ms`);
-    const timer = setTimeout(() => this.#stop(timeout), this.#timeoutMs);
+    const { keepsProcess, timeoutMs, tls } = this.settings;
     try {
+      const library = await import('./remote/client-library.ts');
+      this.#server = new library.RemoteServer(this.#url, tls as never, timeoutMs);
+      await this.#check();
+    } catch (error) {
+      this.#stop(error as Error);
+      throw error;
+    }
+    if (!keepsProcess) this.#hold.unref();
+  }
+
+  async #check(): Promise<void> {
+    const { db, host, port } = this.#server.options;
+    if (db !== 0) this.connections.shared.beginWith([['SELECT', db]]);
+    try {
+      await this.#server.identify();
+      if (db !== 0 && this.#server.mode === 'cluster')
+        throw new Error('a cluster can be opened only with database 0');
       await this.connections.shared.check();
-      this.#isOpen = true;
-    } catch (cause) {
-      this.#stop(cause as Error);
-      const { host, port } = this.#endpoint;
-      // A name with several addresses fails with an error that has only a code.
-      const why = (cause as Error).message || (cause as NodeJS.ErrnoException).code;
-      throw new Error(`The server at ${host}:${port} cannot be used: ${why}`, { cause });
-    } finally {
-      clearTimeout(timer);
+    } catch (error) {
+      // The library's error has the command that failed, which may be AUTH.
+      throw new Error(`The server at ${host}:${port} cannot be used: ${(error as Error).message}`);
     }
   }
 
@@ -131,33 +119,9 @@ export class RemoteDatabase extends Caller implements Database {
     clearInterval(this.#hold);
   }
 
-  async #connect(failures: number): Promise<Socket> {
-    const { signal } = this.#closing;
-    const deadlineMs = monotonicMs() + (this.#isOpen ? this.#timeoutMs : 0) - failures * retryMs;
-    if (failures > 0 && monotonicMs() >= deadlineMs)
-      throw new Error('The server closes each connection');
-    for (let isFirst = failures === 0; ; isFirst = false) {
-      if (!isFirst) await pause(retryMs, signal);
-      signal.throwIfAborted();
-      try {
-        return await this.#attempt();
-      } catch (error) {
-        if (monotonicMs() >= deadlineMs) throw error;
-      }
-    }
-  }
-
-  async #attempt(): Promise<Socket> {
-    const { host, isTls, port } = this.#endpoint;
-    const options = { host, port, [ownClient]: true };
-    const socket = isTls
-      ? process.getBuiltinModule('node:tls').connect({ ...options, ...serverNameOf(host) })
-      : process.getBuiltinModule('node:net').connect(options);
-    socket.setNoDelay().setKeepAlive(true, keepAliveMs).unref();
-    const giveUp = (): void => void socket.destroy(new Error('The connection timed out'));
-    const timer = setTimeout(giveUp, Math.min(this.#timeoutMs, attemptMsMax)).unref();
-    await once(socket, isTls ? 'secureConnect' : 'connect').finally(() => clearTimeout(timer));
-    return socket;
+  async #connect(failures: number): Promise<Stream> {
+    if (failures > failuresMax) throw new Error('The server closes each connection');
+    return this.#server.connect(this.#closing.signal);
   }
 }
 
@@ -167,31 +131,6 @@ export function needsDirectory(what: string): TypeError {
   );
 }
 
-function serverNameOf(host: string): { servername?: string } {
-  return isIP(host) === 0 ? { servername: host } : {};
-}
-
-/** See (2). */
-function endpointOf(text: string): Endpoint {
-  try {
-    const { hostname, password, pathname, port, protocol, searchParams, username } = new URL(text);
-    // Hosting services add `family` for ioredis. Node tries both families anyway.
-    const isPlain = [...searchParams.keys()].every((name) => name === 'family');
-    if (isPlain && /^(?:\/\d*)?$/.test(pathname)) {
-      return {
-        host: hostname.replace(/^\[|\]$/g, '') || 'localhost',
-        port: Number(port || 6379),
-        isTls: /^(?:rediss|valkeys):$/.test(protocol),
-        username: decodeURIComponent(username),
-        password: decodeURIComponent(password),
-        db: Number(pathname.slice(1)),
-      };
-    }
-  } catch {
-    // The error of `URL` contains its input.
-  }
-  throw new TypeError(
-    'open expects a URL of the form redis[s]://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], with ' +
-      'special characters percent-encoded',
-  );
+function needsOtherClient(what: string, server: string, advice: string): TypeError {
+  return new TypeError(`${what} cannot describe ${server}. Use the library's ${advice}`);
 }

@@ -36,6 +36,7 @@ export interface Settings {
   readonly keepsProcess: boolean;
   readonly timeoutMs: number;
   readonly allowNetworkFileSystem: boolean;
+  readonly tls: object | undefined;
 }
 
 const table: OptionTable<OpenOptions> = {
@@ -69,6 +70,10 @@ const table: OptionTable<OpenOptions> = {
       isNumeric: true,
     },
     allowNetworkFileSystem: aBoolean,
+    tls: {
+      takes: "an object with options of Node's tls.connect",
+      accepts: (value) => typeof value === 'object' && !Array.isArray(value),
+    },
   },
   instead: { log: "db.on('log', …)", durability: 'appendfsync' },
 };
@@ -134,6 +139,7 @@ export function settingsOf(unchecked: unknown, isMemory: boolean): Settings {
     keepsProcess: options.keepsProcess ?? typeof port === 'number',
     timeoutMs: Math.min(options.timeoutMs ?? 60_000, delayMsMax),
     allowNetworkFileSystem: options.allowNetworkFileSystem === true,
+    tls: options.tls,
   };
 }
 

@@ -27,7 +27,7 @@ export const clearTimeout = original(real.clearTimeout, '_clearTimeout');
 export const setInterval = original(real.setInterval, '_setInterval');
 export const clearInterval = original(real.clearInterval, '_clearInterval');
 export const setImmediate = original(real.setImmediate, '_setImmediate');
-const nextTick = original(process.nextTick, '_nextTick');
+export const nextTick = original(process.nextTick, '_nextTick');
 
 /** Jest replaces the global function. An exception becomes an unhandled rejection. */
 export function queueMicrotask(run: () => void): void {
