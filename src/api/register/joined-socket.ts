@@ -85,7 +85,8 @@ class Join {
     inner.on('data', (bytes: Buffer) => {
       if (this.#isOver) return;
       outer._unrefTimer?.();
-      if (!outer.push(bytes)) this.#setPaused(true);
+      if (isReadAtOnce(outer)) outer.emit('data', bytes);
+      else if (!outer.push(bytes)) this.#setPaused(true);
     });
     inner.once('end', () => {
       hasEnded = true;
@@ -150,6 +151,12 @@ class Join {
 interface Entry {
   readonly chunk: unknown;
   readonly encoding: BufferEncoding;
+}
+
+/** `push` overlooks a prepended listener, as ioredis has, and would delay each reply by a tick. */
+function isReadAtOnce(socket: Socket): boolean {
+  const isEmpty = socket.readableLength === 0 && socket.readableEncoding === null;
+  return isEmpty && socket.readableFlowing === true && socket.listenerCount('data') > 0;
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Connects the queue of the in-process transport to the event loop of an application. The queue
  * runs only in its *turns*. A turn begins in an iteration of the event loop, and ends with the last
- * promise job that follows from it.
+ * promise job that follows from it. Two adjacent `setImmediate` callbacks mark these points.
  *
  * (1) As on a network, a reply never arrives in the task that the application began. Next.js takes
  *     whatever is ready by the end of that task for a constant, and freezes it into the page.
@@ -10,7 +10,7 @@
  * (3) The next turn is scheduled when one ends. It then follows the `setImmediate` in which
  *     node-redis writes, in the same iteration.
  */
-import { afterPromiseJobs, nextIteration } from '../../platforms/node/timers.ts';
+import { nextIteration } from '../../platforms/node/timers.ts';
 import type { Enter } from './contexts.ts';
 import { RunQueue } from './run-queue.ts';
 
@@ -26,24 +26,24 @@ const turnUsMax = 3000;
 export function turnQueue(clock: () => TurnClock, enter?: Enter): RunQueue {
   let isInTurn = false;
   let endUs = 0;
-  /** What the next turn begins with, while the current one lasts. */
+  /** What the next turn begins with. */
   let next: (() => void) | undefined;
-  const end = (): void => {
+  const begin = (): void => {
     const run = next;
-    isInTurn = false;
     next = undefined;
-    if (run !== undefined) schedule(run);
+    isInTurn = true;
+    endUs = clock().monotonicUs() + turnUsMax;
+    run?.();
+  };
+  const end = (): void => {
+    isInTurn = false;
+    if (next !== undefined) schedule(next);
   };
   const schedule = (run: () => void): void => {
-    if (isInTurn) next = run;
-    else {
-      void nextIteration().then(() => {
-        isInTurn = true;
-        endUs = clock().monotonicUs() + turnUsMax;
-        void afterPromiseJobs().then(end);
-        run();
-      });
-    }
+    next = run;
+    if (isInTurn) return;
+    nextIteration(begin);
+    nextIteration(end);
   };
   return new RunQueue(schedule, () => !isInTurn || clock().latestUs > endUs, enter);
 }

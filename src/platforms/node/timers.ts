@@ -34,9 +34,12 @@ export function queueMicrotask(run: () => void): void {
   void Promise.resolve().then(run);
 }
 
-/** Resolves in a new iteration of the event loop. Next.js makes `setImmediate` run before that. */
-export function nextIteration(): Promise<void> {
-  return scheduler?.yield?.() ?? new Promise((resolve) => setImmediate(resolve));
+/** Like `setImmediate`, which Next.js replaces with one that does not wait for the event loop. */
+export const nextIteration: (run: () => void) => void =
+  setImmediate.name === 'setImmediate' || !scheduler?.yield ? setImmediate : afterYield;
+
+function afterYield(run: () => void): void {
+  void scheduler.yield().then(run);
 }
 
 /** Resolves when no other promise job is left, and before any timer or I/O. */
@@ -107,6 +110,6 @@ function unmocked(): typeof timers {
     clearTimeout: clear,
     clearInterval: clear,
     setImmediate: (run: (...args: unknown[]) => void, ...args: unknown[]) =>
-      void nextIteration().then(() => run(...args)),
+      afterYield(() => run(...args)),
   } as unknown as typeof timers;
 }

@@ -143,6 +143,28 @@ test('inline, a reply never arrives in the task that the application began', asy
   assert(iterations < 100, `a chain of commands waited for ${iterations} iterations`);
 });
 
+test('it does not either if setImmediate is replaced, as in Next.js', async (t) => {
+  const code = `import timers from 'node:timers';
+    import { createRequire } from 'node:module';
+    const { setImmediate } = timers;
+    let isRendering = false;
+    timers.setImmediate = (run) => (isRendering ? process.nextTick(run) : setImmediate(run));
+    const later = createRequire(import.meta.url)('starling/embedded');
+    const db = await later.open(directory, { inline: true });
+    await db.call('BLPOP', 'none', 0.01);
+    for (let i = 0; i < 3; i++) await new Promise(setImmediate);
+    setImmediate(() => {
+      isRendering = true;
+      db.call('PING').then(console.log);
+    });
+    setImmediate(() => {
+      isRendering = false;
+      console.log('rendered');
+    });`;
+  const application = new Application(t, scratchDirectory(t), code);
+  assert.deepEqual(await application.end(), ['0', 'rendered', 'PONG'], application.errors);
+});
+
 testModes('writes in exit listeners and on new connections are kept', async (t, inline) => {
   const directory = scratchDirectory(t);
   const ends = {
