@@ -130,7 +130,7 @@ test('a loop of calls lets timers run, and SHUTDOWN ends one database', { skip }
     while ((await db.call('DBSIZE')) !== 0);
     await db.call('BGSAVE');
     while ((await db.call<string>('INFO', 'persistence')).includes('bgsave_in_progress:1'));
-    const saved = /rdb_last_bgsave_status:(\w+)/.exec(await db.call('INFO'))?.[1];
+    const saved = /rdb_last_bgsave_status:(\w+)/.exec(await db.call<string>('INFO'))?.[1];
     await db.call('SHUTDOWN').catch(() => {});
     return [saved, await db.call('PING').catch(String), await other.call('PING')];
   });

@@ -9,6 +9,7 @@
  *
  *   length of the JSON (8 bytes) | JSON | the typed arrays, each at a multiple of 8
  */
+import { utf8Bytes, utf8Text } from '../../common/base/byte-text.ts';
 
 const arrayTypes = { Uint8Array, Uint16Array, Int32Array, Uint32Array, Float64Array };
 type ArrayName = keyof typeof arrayTypes;
@@ -43,7 +44,7 @@ export function encodeState(state: SavedState): Uint8Array<SharedArrayBuffer> {
     end = aligned(at + value.byteLength);
     return { $: [arrayNames.find((name) => value instanceof arrayTypes[name])!, at, value.length] };
   });
-  const text = new TextEncoder().encode(json);
+  const text = utf8Bytes(json);
   const start = aligned(lengthBytes + text.length);
   const bytes = new Uint8Array(new SharedArrayBuffer(start + end));
   new DataView(bytes.buffer).setFloat64(0, text.length, true);
@@ -58,7 +59,7 @@ export function encodeState(state: SavedState): Uint8Array<SharedArrayBuffer> {
 export function decodeState<State extends SavedState>(buffer: ArrayBufferLike): State {
   const length = new DataView(buffer).getFloat64(0, true);
   const start = aligned(lengthBytes + length);
-  const json = new TextDecoder().decode(new Uint8Array(buffer, lengthBytes, length).slice());
+  const json = utf8Text(new Uint8Array(buffer, lengthBytes, length).slice());
   return JSON.parse(json, (_, value: Partial<Placeholder> | null) => {
     const held = value?.$;
     if (held === undefined) return value;

@@ -10,6 +10,7 @@
  * (1) The CRCs of the parts start from the label's CRC. Neither zeros nor a part of another image
  *     can therefore pass for a part of this one, and the file needs no fsync.
  */
+import { utf8Bytes, utf8Text } from '../../../common/base/byte-text.ts';
 import { latin1, latin1Bytes } from '../../../common/base/bytes.ts';
 import { Crc64 } from '../../../common/base/crc64.ts';
 import type { File } from '../../../common/platform/disk.ts';
@@ -64,7 +65,7 @@ export const partBytesMax = 1024 * 1024 * 1024;
 
 /** Returns the start of the file, which ends with the label's CRC. */
 export function encodeHead(label: ImageLabel): Uint8Array {
-  const text = new TextEncoder().encode(JSON.stringify(label));
+  const text = utf8Bytes(JSON.stringify(label));
   const head = new Uint8Array(labelAt + text.length + crcBytes);
   head.set(latin1Bytes(signature));
   new DataView(head.buffer).setUint32(signature.length, text.length, true);
@@ -89,7 +90,7 @@ export function readHead(file: File): { head: Uint8Array; label: ImageLabel } | 
   const crc = new Crc64();
   crc.update(head, 0, labelAt + length);
   if (!crc.matches(head, labelAt + length)) return undefined;
-  return { head, label: JSON.parse(new TextDecoder().decode(head.subarray(labelAt, -crcBytes))) };
+  return { head, label: JSON.parse(utf8Text(head.subarray(labelAt, -crcBytes))) };
 }
 
 /** Returns the CRC with which each part starts; see (1). */
