@@ -114,6 +114,7 @@ export function loadOwnFiles(server: Server, done: Done<undefined>, arriving?: A
     [
       (next) => (isAof ? loadLog(server, next) : loadSnapshot(server, next, arriving)),
       always(() => dataFiles.loaded()),
+      always(() => server.backups.loaded()),
       (next) => (lacksAof ? createLog(server, next) : next(undefined)),
       always(() => aof.log.deleteHistoryNow()),
       always(() => (raft === undefined ? server.images.start() : server.images.release())),

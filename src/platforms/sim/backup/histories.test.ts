@@ -82,6 +82,58 @@ for (const every of [0, 1, 5]) {
   });
 }
 
+for (const persistence of ['', '--appendonly no --save 1 1']) {
+  test(`a replaced server refuses writes after a restart, even without the bucket ${persistence}`, () => {
+    const site = new Site();
+    const args = `${takingOver} ${persistence}`.trim();
+    const old = write(site, site.start(args), 'a');
+    const next = write(site, site.start(args), 'b');
+    for (const isPartitioned of [false, true]) {
+      old.machine.crash();
+      old.isPartitioned = isPartitioned;
+      assert.match(JSON.stringify(old.start().ask('APPEND', 'log', 'x')), /READONLY/);
+      site.live(30);
+      assert.match(JSON.stringify(old.ask('APPEND', 'log', 'x')), /READONLY/);
+    }
+    assert.equal(write(site, next, 'c').info('backup_health'), 'ok');
+    assert.equal(restored(site), 'abc');
+    old.shutDown();
+    old.args = `${args} --backup-name copy`;
+    assert.equal(old.start().ask('APPEND', 'log', 'x'), 2);
+  });
+}
+
+for (const survives of [true, false]) {
+  test(`a restart during a takeover delays writes until the successor ${survives ? 'serves' : 'is dead'}`, () => {
+    const site = new Site();
+    const old = write(site, site.start(takingOver), 'a');
+    const next = site.add(takingOver).launch();
+    const isReleased = (): boolean => [...site.bucket.files.keys()].some((key) => /_stopped_/.test(key));
+    site.world.runUntil(isReleased, 60_000_000);
+    old.machine.crash();
+    if (!survives) next.machine.crash();
+    assert.match(JSON.stringify(old.start().ask('APPEND', 'log', 'b')), survives ? /READONLY/ : /^2$/);
+    site.live(20);
+    assert.equal((survives ? next : old).info('backup_health'), 'ok');
+    assert.equal(restored(site), survives ? 'a' : 'ab');
+  });
+}
+
+for (const end of ['kill', 'shutdown']) {
+  test(`a server that was replaced after its ${end} does not fork the backup by restarting`, () => {
+    const site = new Site();
+    const old = write(site, site.start(takingOver), 'a');
+    if (end === 'kill') old.machine.crash();
+    else old.shutDown();
+    const next = write(site, site.start(takingOver), 'b');
+    old.start();
+    site.live(20);
+    assert.match(JSON.stringify(old.ask('APPEND', 'log', 'x')), /READONLY/);
+    assert.equal(next.info('backup_health'), 'ok');
+    assert.equal(restored(site), 'ab');
+  });
+}
+
 test('a takeover looks up no credentials while writes are paused', () => {
   const site = new Site();
   const old = write(site, site.start(takingOver), 'a');

@@ -474,6 +474,11 @@ export class Backups implements BackupActivity, Uploader {
     if (this.#server.replication.role.is !== 'leader') this.#changeLog.cut(mark);
   }
 
+  /** Called at start-up, when the data has been loaded. */
+  loaded(): void {
+    this.lease?.continueHandover();
+  }
+
   /** Recovers recent changes after the server has started from its AOF. */
   recall(): void {
     // The changes of an earlier run belong to that run's history.

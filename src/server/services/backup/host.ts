@@ -12,6 +12,7 @@ import type { RdbWriterOptions } from '../../../database/persistence/rdb/rdb-wri
 import type { SnapshotJobs } from '../../../database/persistence/snapshot-jobs.ts';
 import type { Cluster } from '../../../topologies/cluster/cluster.ts';
 import type { Applier } from '../../../topologies/raft/applier.ts';
+import type { OriginFile } from './history/origin-file.ts';
 import type { Beginning } from './history/records.ts';
 import type { BackupStore } from './store.ts';
 
@@ -159,7 +160,7 @@ export interface RestoreHost extends ServiceHost {
     readonly provenance: {
       startedEmpty(): void;
       loading(): void;
-      readonly recordedId: string | undefined;
+      readonly recorded: OriginFile | undefined;
       restoring(beginning: Beginning): void;
     };
     readonly target: { readonly store: BackupStore } | undefined;

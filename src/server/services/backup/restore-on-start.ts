@@ -127,7 +127,7 @@ function findOwnHistory(server: RestoreHost, done: Found): void {
     loadOwnFiles(server, done);
     return;
   }
-  const destination = `${splitLocation(location).path}@${backups.provenance.recordedId}`;
+  const destination = `${splitLocation(location).path}@${backups.provenance.recorded?.origin.id}`;
   findSources(platform, { ...accessOf(config), identities, destination }, (sources) => {
     if (sources instanceof Failure) {
       if ([noBackupCode, noHistoryCode].includes(sources.code)) startWithoutBackup(server, done);
@@ -155,7 +155,9 @@ function ownRdbMs(server: RestoreHost): number {
   const manifest = aof.log.directory.read();
   if (manifest instanceof Failure || loadedFiles(manifest).length > 0) return 0;
   if (config.replicaOf() !== undefined && !reliesOnBackup(server)) return 0;
-  return backups.provenance.recordedId === undefined ? 0 : dataFiles.outdatedRdbMs;
+  const { recorded } = backups.provenance;
+  // A server that has handed its backup over must not claim it back.
+  return recorded === undefined || recorded.handover !== undefined ? 0 : dataFiles.outdatedRdbMs;
 }
 
 /** See (4). */

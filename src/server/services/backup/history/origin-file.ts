@@ -16,6 +16,8 @@ export interface OriginFile {
   readonly tokens: readonly string[] | undefined;
   /** When the file was written. The data is at least as recent. */
   readonly writtenMs: number;
+  /** Set while the backup is handed over: the other server's latest signal, and the backup. */
+  readonly handover?: string | undefined;
 }
 
 export function originPath(directory: string, rdbName = 'dump.rdb'): string {
@@ -36,6 +38,7 @@ export function readOriginFile(disk: Disk, path: string): OriginFile | undefined
     isPending: signals === 'pending',
     tokens: signals === 'shared' ? undefined : (signals.match(/[0-9a-f]{8}/g) ?? []),
     writtenMs: Number(field('written')) || 0,
+    handover: field('handover'),
   };
 }
 
@@ -52,7 +55,8 @@ export function beginOriginFile(disk: Disk, path: string, file: Contents): Publi
 }
 
 function textOf(file: Contents): string {
-  const { isPending, origin, tokens, writtenMs = 0 } = file;
+  const { handover, isPending, origin, tokens, writtenMs = 0 } = file;
   const signals = isPending ? 'pending' : (tokens?.join(' ') ?? 'shared');
-  return `origin ${originText(origin)}\nsignals ${signals}\nwritten ${Math.floor(writtenMs)}\n`;
+  const rest = `written ${Math.floor(writtenMs)}\n${handover ? `handover ${handover}\n` : ''}`;
+  return `origin ${originText(origin)}\nsignals ${signals}\n${rest}`;
 }

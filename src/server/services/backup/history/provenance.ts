@@ -74,6 +74,7 @@ export class Provenance {
   /** See `OriginFile`. */
   tokens: readonly string[] | undefined = [];
   readonly #server: BackupHost;
+  #handover: string | undefined;
   #phase: Pending | Known | Unknown;
   /** The replication ID, or the tag of the Raft group, for which the history was settled. */
   #settledFor: string | undefined;
@@ -120,7 +121,7 @@ export class Provenance {
 
   /** Called if the server is going to load its data files. */
   loading(): void {
-    const file = readOriginFile(this.#server.platform.disk, this.#path);
+    const file = this.recorded;
     this.#file = file;
     if (file === undefined) this.#phase = { is: 'unknown', former: undefined, asksAtUs: 0 };
     else if (file.isPending) this.#phase = { is: 'pending', beginning: file.origin };
@@ -137,9 +138,9 @@ export class Provenance {
     this.#begin();
   }
 
-  /** The history that the directory's record names. */
-  get recordedId(): string | undefined {
-    return readOriginFile(this.#server.platform.disk, this.#path)?.origin.id;
+  /** What the directory says about its data. */
+  get recorded(): OriginFile | undefined {
+    return readOriginFile(this.#server.platform.disk, this.#path);
   }
 
   /** How a Raft group begins that is founded with the loaded data, if that is known. */
@@ -208,6 +209,13 @@ export class Provenance {
         done();
       },
     );
+  }
+
+  /** See `OriginFile`. Writes are paused or refused, so the fsyncs delay none of them. */
+  recordHandover(handover: string | undefined): void {
+    if (handover === this.#handover) return;
+    this.#handover = handover;
+    this.#save();
   }
 
   /** Called on each tick while the server has data, also if backups are off. */
@@ -348,7 +356,7 @@ export class Provenance {
     const { origin, tokens } = this;
     if (origin === undefined || engine.mode.isRaft) return undefined;
     this.#finishWrite?.();
-    return { origin, tokens, writtenMs: platform.clock.nowMs() };
+    return { origin, tokens, handover: this.#handover, writtenMs: platform.clock.nowMs() };
   }
 
   get #path(): string {

@@ -155,9 +155,11 @@ export class Admission {
       });
     this.#history = history;
     this.#target.lease.adopt(token);
-    this.#provenance.signalling([token], () =>
-      this.#end(() => signals.post({ history, verb: 'running', token }, check)),
-    );
+    const post = (): void => signals.post({ history, verb: 'running', token }, check);
+    // A writer that has stopped may restart, and must then find the claim.
+    const lacksClaim = this.#server.config.bool('backup-take-over') && !this.#inquiry.hasAsked;
+    const claim = (): void => signals.post({ history: none, verb: 'claims', token }, post);
+    this.#provenance.signalling([token], () => this.#end(lacksClaim ? claim : post));
   }
 
   /** Says that this server will not serve the restored data, so that a former writer resumes. */

@@ -13,6 +13,8 @@
  * (3) The data directory has the tokens of its server's last signals. It is a copy if the history's
  *     last signal has another token, or if the sender of that signal still answers.
  * (4) `stopped` says that the backup has every acknowledged write.
+ * (5) A takeover outlasts a restart, which leads from `opening` to `released`. The directory
+ *     records it, and a server that was not running at the time finds it in the signals.
  */
 import { assert } from '../../../../common/base/assert.ts';
 import { Failure } from '../../../../common/platform/failure.ts';
@@ -20,14 +22,14 @@ import type { Provenance } from '../history/provenance.ts';
 import { appliesStream, type BackupHost } from '../host.ts';
 import { Handover } from './handover.ts';
 import { Inquiry, repeatUs } from './inquiry.ts';
-import type { Signal, Signals } from './signals.ts';
+import { parseSignal, type Signal, type Signals } from './signals.ts';
 
 const transitions = {
   following: ['held'],
-  opening: ['held', 'excluded'],
+  opening: ['held', 'excluded', 'released'],
   held: ['yielding', 'stopped', 'rejected'],
   yielding: ['held', 'released'],
-  released: ['held'],
+  released: ['held', 'opening'],
   excluded: ['held'],
   stopped: ['opening'],
   rejected: ['opening'],
@@ -152,6 +154,31 @@ export class Lease {
     this.#hasAnnounced(signal);
   }
 
+  /** See (5). Under another destination or name, the data is a copy. */
+  continueHandover(): void {
+    const [, name = '', backup] =
+      /^([^ ]+) (.*)$/.exec(this.#uploader.provenance.recorded?.handover ?? '') ?? [];
+    const signal = parseSignal({ name, sizeBytes: 0 });
+    if (signal !== undefined && backup === this.#backup && this.#phase === 'opening')
+      this.#release(signal);
+  }
+
+  get #backup(): string {
+    const { config } = this.#server;
+    return `${config.text('backup-to')}/${config.text('backup-name')}`;
+  }
+
+  #release(signal: Signal): void {
+    this.#enter('released');
+    this.#handover = new Handover(this.#server, this.#signals, signal);
+    this.#recordHandover();
+  }
+
+  #recordHandover(): void {
+    const signal = this.#phase === 'released' ? this.#handover?.signal : undefined;
+    this.#uploader.provenance.recordHandover(signal && `${signal.file.name} ${this.#backup}`);
+  }
+
   tick(): void {
     const { engine } = this.#server;
     if (this.awaitsAdmission) return;
@@ -180,14 +207,15 @@ export class Lease {
     } else if (this.#handover?.isAbandoned(this.#id) === true) {
       log.write('warning', 'No server has taken over the backup. Accepting writes again');
       this.#resume();
-    }
+    } else if (phase === 'released') this.#recordHandover();
   }
 
   #resume(): void {
     this.#handover?.end();
     this.#handover = undefined;
     this.#announced = undefined;
-    this.#enter('held');
+    this.#enter(this.#confirmedMs > 0 || this.#phase === 'yielding' ? 'held' : 'opening');
+    this.#recordHandover();
   }
 
   /** Returns true if it has begun to store a signal. */
@@ -205,6 +233,7 @@ export class Lease {
     this.#firstNumber = Number.POSITIVE_INFINITY;
     this.wasComplete = false;
     this.#phase = phase;
+    this.#recordHandover();
   }
 
   /** Returns a callback for a request. It runs `next` in an event, unless the phase has changed. */
@@ -250,14 +279,24 @@ export class Lease {
         else if (alive !== undefined && last === undefined) this.#exclude(alive);
         else if (isCopy() || (alive !== undefined && !this.#uploader.hasBackupReplicas))
           this.#branch();
-        else {
-          this.wasComplete = last?.verb === 'stopped';
-          this.#announce((failed) =>
-            failed ? snapshotter.fail(failed.message) : this.#enter('held'),
-          );
-        }
+        else this.#continueFrom(last);
       }),
     );
+  }
+
+  /** See (5). Writes that only this run has are uploaded first, as after a partition. */
+  #continueFrom(last: Signal | undefined): void {
+    const { provenance, snapshotter } = this.#uploader;
+    const isAlone = last !== undefined && provenance.tokens !== undefined && this.#canYield;
+    const from = isAlone ? last.number + 1 : Number.POSITIVE_INFINITY;
+    const claim = this.#signals.takeover(from, this.#tokens);
+    if (claim !== undefined && this.#server.engine.stats.changes === 0) {
+      this.#release(claim);
+      return;
+    }
+    if (claim !== undefined) this.#firstNumber = Math.min(this.#firstNumber, from);
+    this.wasComplete = last?.verb === 'stopped';
+    this.#announce((failed) => (failed ? snapshotter.fail(failed.message) : this.#enter('held')));
   }
 
   #exclude({ host }: Signal): void {
@@ -325,13 +364,7 @@ export class Lease {
     const signals = this.#signals;
     const { provenance } = this.#uploader;
     // A server that could not be reached has been taken over without its help.
-    const missed = signals.all.find(
-      ({ number, token, verb }) =>
-        verb === 'claims' &&
-        number >= this.#firstNumber &&
-        signals.has('running', token) &&
-        !signals.has('quit', token),
-    );
+    const missed = signals.takeover(this.#firstNumber, this.#tokens);
     const last = signals.lastWordOf(this.#id);
     const isOthers = last !== undefined && !this.#tokens.has(last.token);
     const state = signals.states.get(this.#id);
@@ -400,6 +433,7 @@ export class Lease {
     this.#enter(phase);
     this.#announced = undefined;
     this.#stopped = { changes: engine.stats.changes, atUs: engine.monotonicUs() };
+    this.#recordHandover();
     this.#say('stopped', () => {});
     this.#whenIdle = done;
   }

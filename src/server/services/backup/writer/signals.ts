@@ -126,6 +126,18 @@ export class Signals {
     return this.all.some((one) => one.verb === verb && one.token === token);
   }
 
+  /** The claim of another server that has become a writer since this number, and has not quit. */
+  takeover(fromNumber: number, ownTokens: ReadonlySet<string>): Signal | undefined {
+    const hasStarted = (token: string): boolean =>
+      this.all.some(
+        (one) => one.verb === 'running' && one.token === token && one.number >= fromNumber,
+      );
+    return this.all.find(
+      ({ token, verb }) =>
+        verb === 'claims' && !ownTokens.has(token) && hasStarted(token) && !this.has('quit', token),
+    );
+  }
+
   /** The latest request since this number that still needs an answer. */
   unanswered(fromNumber: number, exceptToken?: string): Signal | undefined {
     return this.all.findLast(
@@ -173,7 +185,7 @@ function numberText(number: number): string {
   return String(number).padStart(numberDigits, '0');
 }
 
-function parseSignal(file: StoredFile): Signal | undefined {
+export function parseSignal(file: StoredFile): Signal | undefined {
   const [, number, history, word, token, seconds, host] = pattern.exec(file.name) ?? [];
   const verb = verbs.find((one) => one === word);
   return (
