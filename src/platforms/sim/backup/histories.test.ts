@@ -108,11 +108,15 @@ for (const survives of [true, false]) {
     const site = new Site();
     const old = write(site, site.start(takingOver), 'a');
     const next = site.add(takingOver).launch();
-    const isReleased = (): boolean => [...site.bucket.files.keys()].some((key) => /_stopped_/.test(key));
+    const isReleased = (): boolean =>
+      [...site.bucket.files.keys()].some((key) => /_stopped_/.test(key));
     site.world.runUntil(isReleased, 60_000_000);
     old.machine.crash();
     if (!survives) next.machine.crash();
-    assert.match(JSON.stringify(old.start().ask('APPEND', 'log', 'b')), survives ? /READONLY/ : /^2$/);
+    assert.match(
+      JSON.stringify(old.start().ask('APPEND', 'log', 'b')),
+      survives ? /READONLY/ : /^2$/,
+    );
     site.live(20);
     assert.equal((survives ? next : old).info('backup_health'), 'ok');
     assert.equal(restored(site), survives ? 'a' : 'ab');
@@ -632,7 +636,7 @@ test('after a crash, it does not take an empty destination for the loss of its b
   write(site, server, 'b').machine.stop();
   const stored = new Map(site.bucket.files);
   site.bucket.files.clear();
-  assert.match(server.start().refusal, /lacks this server's backup, which may be newer/);
+  assert.match(server.start().refusal, /lacks this server's backup. The backup may be newer/);
   for (const [name, file] of stored) site.bucket.files.set(name, file);
   assert.equal(server.start().ask('GET', 'log'), 'ab');
 });

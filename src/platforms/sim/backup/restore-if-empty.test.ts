@@ -161,6 +161,19 @@ test('a replica with later writes replaces a cluster node that has restored its 
   assert.deepEqual([old.ask('DBSIZE'), replica.ask('DBSIZE')], [3, 3]);
 });
 
+test('a crashed server without an AOF names a way to start while the bucket is unreachable', () => {
+  const site = new Site();
+  const server = site.start(`${recipe} --save 3600 1`);
+  server.ask('SET', 'saved', 1);
+  server.ask('SAVE');
+  site.live(2);
+  server.machine.stop();
+  site.bucket.isUnreachable = true;
+  assert.match(server.start().refusal, /may be newer than the RDB file.*run touch/);
+  server.machine.disk.setModified('/dump.rdb', site.world.wallMs);
+  assert.equal(server.start().ask('DBSIZE'), 1);
+});
+
 test('a copy of the directory without times still yields to the backup, until touch', () => {
   const site = new Site();
   const original = site.start(`${recipe} --save 3600 1`);

@@ -107,7 +107,19 @@ function asWriter(server: RestoreHost, find: typeof findSource, done: Found): vo
     } else if (found === undefined && hadFiles) admission.leave(proceed);
     else admission.confirm((failed) => (failed ? refuse(done, failed.message) : proceed()));
   };
-  admission.enter((failed) => (failed ? refuse(done, failed.message) : find(server, settle)));
+  admission.enter((failed) => {
+    if (failed === undefined) find(server, settle);
+    else if (failed.code === 'EBUSY' || !hadFiles) refuse(done, failed.message);
+    else refuse(done, `${failed.message}. ${unreadAdvice(server)}`);
+  });
+}
+
+/** See (5). */
+function unreadAdvice(server: RestoreHost): string {
+  return (
+    'The backup may be newer than the RDB file. Make the destination available, or run ' +
+    `${touchRdb(server)} to load that file`
+  );
 }
 
 function loadOwnFiles(server: RestoreHost, done: Found): void {
@@ -131,7 +143,7 @@ function findOwnHistory(server: RestoreHost, done: Found): void {
   findSources(platform, { ...accessOf(config), identities, destination }, (sources) => {
     if (sources instanceof Failure) {
       if ([noBackupCode, noHistoryCode].includes(sources.code)) startWithoutBackup(server, done);
-      else refuse(done, sources.message);
+      else refuse(done, `${sources.message}. ${unreadAdvice(server)}`);
       return;
     }
     const [{ files, history }] = sources;
@@ -295,13 +307,9 @@ function startWithoutBackup(server: RestoreHost, done: Found): void {
     const ownName = ownShard(server) ?? (config.text('backup-name') || defaultName(server));
     if (names instanceof Failure) refuse(done, `${destination}: ${names.message}`);
     else if (ownRdbMs(server) > 0 && names.includes(ownName)) loadOwnFiles(server, done);
-    else if (ownRdbMs(server) > 0) {
-      refuse(
-        done,
-        `${destination} lacks this server's backup, which may be newer than the RDB file. ` +
-          `Mount the destination, or run ${touchRdb(server)} to load that file`,
-      );
-    } else if (others.length > 0) {
+    else if (ownRdbMs(server) > 0)
+      refuse(done, `${destination} lacks this server's backup. ${unreadAdvice(server)}`);
+    else if (others.length > 0) {
       refuse(
         done,
         `${destination} has no backup under this server's default name, but has ${others.join(', ')}. ` +
