@@ -17,8 +17,7 @@ declare const Buffer: {
     encoding: 'latin1' | 'utf8',
   ): Uint8Array & { toString(encoding: 'latin1' | 'utf8'): string };
 };
-declare const TextDecoder: new (encoding?: string) => { decode(bytes: Uint8Array): string };
-declare const TextEncoder: new () => { encode(text: string): Uint8Array };
+declare const TextDecoder: new (encoding: string) => { decode(bytes: Uint8Array): string };
 
 /** The replacement character, for input that cannot be converted. */
 const replacement = '\ufffd';
@@ -37,15 +36,6 @@ export function byteText(unicode: string): string {
 /** Decodes UTF-8. Invalid sequences become U+FFFD. */
 export function unicodeText(bytes: string): string {
   return nonAscii.test(bytes) ? Buffer.from(bytes, 'latin1').toString('utf8') : bytes;
-}
-
-export function utf8Bytes(unicode: string): Uint8Array {
-  return new TextEncoder().encode(unicode);
-}
-
-/** `bytes` must not be shared between threads. */
-export function utf8Text(bytes: Uint8Array): string {
-  return new TextDecoder().decode(bytes);
 }
 
 /** Returns true if the bytes are valid UTF-8, so that `unicodeText` is lossless. */

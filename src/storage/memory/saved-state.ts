@@ -9,7 +9,7 @@
  *
  *   length of the JSON (8 bytes) | JSON | the typed arrays, each at a multiple of 8
  */
-import { utf8Bytes, utf8Text } from '../../common/base/byte-text.ts';
+import { readUtf8, utf8Bytes } from '../../common/base/native-text.ts';
 
 const arrayTypes = { Uint8Array, Uint16Array, Int32Array, Uint32Array, Float64Array };
 type ArrayName = keyof typeof arrayTypes;
@@ -59,7 +59,7 @@ export function encodeState(state: SavedState): Uint8Array<SharedArrayBuffer> {
 export function decodeState<State extends SavedState>(buffer: ArrayBufferLike): State {
   const length = new DataView(buffer).getFloat64(0, true);
   const start = aligned(lengthBytes + length);
-  const json = utf8Text(new Uint8Array(buffer, lengthBytes, length).slice());
+  const json = readUtf8(new Uint8Array(buffer, lengthBytes, length), 0, length);
   return JSON.parse(json, (_, value: Partial<Placeholder> | null) => {
     const held = value?.$;
     if (held === undefined) return value;

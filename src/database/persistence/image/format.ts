@@ -10,9 +10,9 @@
  * (1) The CRCs of the parts start from the label's CRC. Neither zeros nor a part of another image
  *     can therefore pass for a part of this one, and the file needs no fsync.
  */
-import { utf8Bytes, utf8Text } from '../../../common/base/byte-text.ts';
 import { latin1, latin1Bytes } from '../../../common/base/bytes.ts';
 import { Crc64 } from '../../../common/base/crc64.ts';
+import { readUtf8, utf8Bytes } from '../../../common/base/native-text.ts';
 import type { File } from '../../../common/platform/disk.ts';
 import type { Keyspace } from '../../../storage/keyspace/keyspace.ts';
 import type { ArenaState } from '../../../storage/memory/arena.ts';
@@ -90,7 +90,7 @@ export function readHead(file: File): { head: Uint8Array; label: ImageLabel } | 
   const crc = new Crc64();
   crc.update(head, 0, labelAt + length);
   if (!crc.matches(head, labelAt + length)) return undefined;
-  return { head, label: JSON.parse(utf8Text(head.subarray(labelAt, -crcBytes))) };
+  return { head, label: JSON.parse(readUtf8(head, labelAt, head.length - crcBytes)) };
 }
 
 /** Returns the CRC with which each part starts; see (1). */
