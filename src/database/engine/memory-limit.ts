@@ -117,6 +117,11 @@ export class MemoryLimit {
     return account.dataBytes + account.limitedBytes - this.limitBytes;
   }
 
+  /** How much must be freed before `bytes` more refuse no write; 0 or negative if nothing. */
+  missingBytes(bytes: number): number {
+    return this.excessBytes + bytes - this.#toleratedBytes;
+  }
+
   /**
    * The part of the excess by which the data has outgrown eviction. The rest comes from buffers,
    * from a lower limit, or from a time in which nothing could be evicted.
@@ -130,8 +135,16 @@ export class MemoryLimit {
     const { config, gates, isLoading, keyspace } = this.#engine;
     if (isLoading || gates.busy !== undefined || !keyspace.deletesExpired) return true;
     if (config.replicaOf() !== undefined) return this.#ignoredByReplicas || this.isAutomatic;
-    // A Raft member that waits for another server's deletions must not make its own.
-    return keyspace.settings.imports || keyspace.settings.expiry === 'hide';
+    return this.isFollowing;
+  }
+
+  /**
+   * True if the server waits for another server's deletions, as a replica or Raft follower does.
+   */
+  get isFollowing(): boolean {
+    const { config, keyspace } = this.#engine;
+    const { expiry, imports } = keyspace.settings;
+    return config.replicaOf() !== undefined || imports || expiry === 'hide';
   }
 
   /** True if usage can fall without a client's command. */
@@ -146,7 +159,7 @@ export class MemoryLimit {
   }
 
   get #isTolerated(): boolean {
-    return this.excessBytes <= this.#toleratedBytes;
+    return this.missingBytes(0) <= 0;
   }
 
   /** Evicts keys until usage is within the limit or the time budget runs out. */

@@ -113,6 +113,25 @@ export class Eviction {
     return true;
   }
 
+  /** True if evicting cache keys can free about `bytes`. It reads only as many as that takes. */
+  cacheHolds(bytes: number): boolean {
+    const { databases, tables, values } = this.#keyspace;
+    const found: number[] = [];
+    let missingBytes = bytes;
+    for (const { cache } of databases) {
+      if (cache === undefined) continue;
+      if (!cache.isComplete) return true;
+      for (let entry = 0; entry < tables.directorySize(cache.root); found.length = 0) {
+        entry = tables.recordsOfSegment(cache.root, entry, found);
+        for (const ref of found) {
+          if (this.#mayEvict(ref)) missingBytes -= values.bytesUsed(ref, this.samples);
+          if (missingBytes <= 0) return true;
+        }
+      }
+    }
+    return false;
+  }
+
   /** True if some existing key may be evicted. */
   get hasCandidates(): boolean {
     if (this.hasCacheKeys) return true;

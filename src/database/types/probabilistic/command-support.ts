@@ -59,12 +59,12 @@ export function exceedsMemory(ctx: Context, bytes: number): boolean {
   // A replica must stop at the command, because skipping an item would make its filter differ.
   if (session.repeats) requireRoom(ctx, bytes);
   else if (!keyspace.arena.headroom.has(bytes)) return true;
-  const { excessBytes, limitBytes } = engine.memoryLimit;
+  const { limitBytes } = engine.memoryLimit;
   if (limitBytes === 0 || bytes <= pageBytes || session.repeats) return false;
-  const { hasCacheKeys, policy } = keyspace.eviction;
-  return hasCacheKeys || policy?.isVolatile === false
-    ? bytes > limitBytes
-    : excessBytes + bytes > 0;
+  const { eviction } = keyspace;
+  if (eviction.policy?.isVolatile === false) return bytes > limitBytes;
+  const missingBytes = engine.memoryLimit.missingBytes(bytes);
+  return missingBytes > 0 && !eviction.cacheHolds(missingBytes);
 }
 
 export function requireMemory(ctx: Context, bytes: number): void {

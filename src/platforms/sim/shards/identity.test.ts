@@ -178,6 +178,9 @@ test('RAFT REKEY replaces the key of all shards, and a shard that missed it prov
 test('a slot that does not fit evicts nothing, and does not block the others', () => {
   const cluster = clusterOf(2);
   const [a, b] = cluster.groups;
+  // Neither a small cache nor the cache keys of the imported slot can make room.
+  ask(a, 'CONFIG', 'SET', 'cache-prefixes', `{${low}}page {${high}}`);
+  cluster.ask('SET', `{${low}}page`, 'x');
   for (const tag of [low, high]) {
     for (let i = 0; i < 40; i++) cluster.ask('SETRANGE', `{${tag}}${i}`, 100_000, 'x');
   }

@@ -132,13 +132,14 @@ export class Imports {
    */
   #hasMemoryFor(bytes: number): boolean {
     const { config, keyspace, memoryLimit } = this.#leader.server.engine;
-    const { excessBytes, limitBytes } = memoryLimit;
+    const { limitBytes } = memoryLimit;
     const [{ expiringSize, size }] = keyspace.databases;
     const isCache =
       config.enumeration('maxmemory-policy').startsWith('allkeys') || expiringSize === size;
-    if (keyspace.eviction.hasCacheKeys) return true;
     if (limitBytes === 0 || (isCache && keyspace.eviction.hasCandidates)) return true;
-    return excessBytes + bytes + reservedShare * limitBytes <= 0;
+    const missingBytes = memoryLimit.missingBytes(bytes);
+    if (missingBytes + reservedShare * limitBytes <= 0) return true;
+    return keyspace.eviction.cacheHolds(Math.max(missingBytes, bytes));
   }
 
   /** SHARDLINK TAKE */
