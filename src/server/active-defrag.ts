@@ -161,7 +161,8 @@ export class ActiveDefrag {
    */
   get #isPaused(): boolean {
     const { gates, isLoading, keyspace, switches } = this.#server.engine;
-    if (keyspace.isKept || isLoading || gates.busy !== undefined) return true;
+    if (keyspace.isKept || gates.busy !== undefined) return true;
+    if (isLoading && !this.#server.memoryPressure.pacesReplay) return true;
     return switches.pausesCron || (this.cpuPercent === 0 && this.#arena.isLowOnMemory);
   }
 

@@ -99,3 +99,16 @@ test("an application's garbage is collected before a write is refused", () => {
   assert.equal(subject.neighborBytes, 42 * MB);
   assert.equal(subject.fill(10), 10);
 });
+
+test("a neighbor's peak during a snapshot lowers the limit only while it lasts", () => {
+  const subject = new Container();
+  const { arena } = subject.server.engine.keyspace;
+  subject.fill(4);
+  Object.defineProperty(arena, 'hasSnapshot', { value: true });
+  subject.neighborBytes = 80 * MB;
+  assert.ok(subject.fill(100) < 4);
+  subject.neighborBytes = 32 * MB;
+  subject.advance(200);
+  subject.fill(100);
+  assertAbout(subject.dataMegabytes, 16);
+});

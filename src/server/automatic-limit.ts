@@ -5,7 +5,9 @@
  * (1) `MemoryLimit` gets the limit only while the data is near it. Until then no gate is on, and
  *     the memory is measured only after the data has changed by several megabytes.
  * (2) When others take memory, the limit stays a little above the size of the data. Writes are thus
- *     refused only if the data keeps growing, and the policy evicts no key for a neighbor.
+ *     refused only if the data keeps growing, and the policy evicts no key for a neighbor. Data
+ *     from a file or a primary stays too, but cannot grow, or each restart would take more of the
+ *     reserve.
  * (3) Gaps in the arena count as free, unless compaction has failed to close them. Otherwise
  *     deleting keys would make no room.
  * (4) The reserve exists for snapshots, so the memory of a running one counts as free.
@@ -43,7 +45,8 @@ export class AutomaticLimit {
   #isOn = false;
   #measuredBytes = 0;
   #stepBytes = 0;
-  #fittingBytes = Number.POSITIVE_INFINITY;
+  /** The size that fitted when no snapshot was running. */
+  #fittedBytes = Number.POSITIVE_INFINITY;
   #cacheLimitBytes = Number.POSITIVE_INFINITY;
   #measuredUs = 0;
   #idleDueUs = 0;
@@ -52,7 +55,7 @@ export class AutomaticLimit {
   #isReported = false;
 
   constructor(server: Server) {
-    const { config, engine } = server;
+    const { config, engine, loading } = server;
     this.#server = server;
     // A Raft group shares only the number, which is 0 by default too.
     const isOffInRaft = config.isGiven('maxmemory') && config.integer('maxmemory') === 0;
@@ -63,6 +66,9 @@ export class AutomaticLimit {
       this.#stepBytes = this.#isOn ? 0 : Number.POSITIVE_INFINITY;
     });
     engine.memoryLimit.isExhausted = () => this.#report();
+    loading.ended = () => {
+      if (this.#isOn) this.#measure(true);
+    };
   }
 
   /** Called after each event. */
@@ -83,7 +89,8 @@ export class AutomaticLimit {
     return arena.activeBytes + auxiliary.heapBytes;
   }
 
-  #measure(): void {
+  /** `isGiven` is true if the server had no choice but to take its data; see (2). */
+  #measure(isGiven = this.#server.engine.memoryLimit.isFollowing): void {
     const { activeDefrag, engine, platform, snapshots } = this.#server;
     const { account, keyspace, memoryLimit } = engine;
     const { arena } = keyspace;
@@ -97,20 +104,24 @@ export class AutomaticLimit {
     const { wastedBytes } = arena.compaction;
     const spareBytes = free.bytes + free.swapBytes - reserveBytes;
     // See (3) and (4).
-    const fittingBytes = usedBytes + wastedBytes - activeDefrag.stuckBytes + spareBytes;
-    this.#fittingBytes = arena.hasSnapshot
-      ? Math.min(this.#fittingBytes, fittingBytes + snapshots.copiedBytes + jobBytes)
-      : fittingBytes;
-    const keptBytes = Math.min(this.limitBytes, usedBytes + graceBytes);
-    this.limitBytes = Math.floor(Math.max(this.#fittingBytes, keptBytes, graceBytes));
+    const presentBytes = usedBytes + wastedBytes - activeDefrag.stuckBytes + spareBytes;
+    if (!arena.hasSnapshot) this.#fittedBytes = presentBytes;
+    const fittingBytes = Math.max(
+      presentBytes,
+      Math.min(this.#fittedBytes, presentBytes + snapshots.copiedBytes + jobBytes),
+    );
+    // A write is admitted at the limit itself, and only a policy would make up for it.
+    const givenBytes = account.dataBytes - (keyspace.eviction.policy === undefined ? 1 : 0);
+    const keptBytes = Math.max(
+      Math.min(this.limitBytes, usedBytes + graceBytes),
+      isGiven ? givenBytes : 0,
+    );
+    this.limitBytes = Math.floor(Math.max(fittingBytes, keptBytes, graceBytes));
     this.compactionBytes = compactionShare * reserveBytes;
     const roomBytes = this.limitBytes - usedBytes;
     this.#stepBytes = Math.min(Math.max(step.share * roomBytes, step.bytesMin), step.bytesMax);
     // Data that has been swapped out is not charged, and must not make room for more.
-    const residentBytes = Math.min(
-      this.#fittingBytes - free.swapBytes,
-      free.limitBytes - reserveBytes,
-    );
+    const residentBytes = Math.min(fittingBytes - free.swapBytes, free.limitBytes - reserveBytes);
     this.#follow(Math.max(residentBytes - cache.extraShare * reserveBytes, graceBytes), usedBytes);
     const isNear =
       spareBytes < reserveBytes ||
@@ -167,7 +178,8 @@ export class AutomaticLimit {
   }
 }
 
-function reserveFor(limitBytes: number, usedBytes: number): number {
+/** Returns the memory that the automatic limit leaves free. */
+export function reserveFor(limitBytes: number, usedBytes: number): number {
   const bytes = Math.max(reserve.bytesMin, reserve.share * marginBaseBytes(limitBytes, usedBytes));
   return Math.min(bytes, reserve.limitShareMax * limitBytes);
 }

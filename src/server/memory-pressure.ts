@@ -12,6 +12,8 @@
  *     while an arena with gaps grows, because no gap can be closed once a snapshot has begun.
  * (4) Only the server's own memory counts as garbage. Inside an application, the growth of the
  *     process is not the server's. With a shared heap, neither is that of the thread's buffers.
+ * (5) Replaying an AOF leaves the same gaps and garbage as its writes did, but much faster. Under
+ *     pressure, each of its slices therefore counts as input in (3).
  */
 import { freeMemory, marginBaseBytes } from '../common/platform/free-memory.ts';
 import { inputFactor } from '../database/engine/scheduling/large-writes.ts';
@@ -74,8 +76,15 @@ export class MemoryPressure {
   /** Called after each event. With many clients, one iteration of the event loop outlasts (1). */
   keepPace(): void {
     const { gates, running, stats, switches } = this.#server.engine;
-    if (stats.bytesIn < this.#dueBytesIn || running !== undefined) return;
+    const isDue = stats.bytesIn >= this.#dueBytesIn || this.#server.loading.isReplaying;
+    if (!isDue || running !== undefined) return;
     if (gates.busy === undefined && !switches.pausesCron) this.#check(true);
+  }
+
+  /** See (5). */
+  get pacesReplay(): boolean {
+    const { engine, loading } = this.#server;
+    return loading.isReplaying && engine.memoryLimit.largeWrites.spareBytes < 0;
   }
 
   /** Has the end of this event check the memory, before any waiting command resumes. */
@@ -165,6 +174,7 @@ export class MemoryPressure {
     if (urgency <= 0) return;
     const startUs = monotonicUs();
     const endUs = startUs + urgency * catchUpUsMax;
+    if (this.pacesReplay) keyspace.reclaimer.freeUntil(() => monotonicUs() >= endUs);
     let evicts = false;
     while (memoryLimit.excessBytes > gainBytesMin && monotonicUs() < endUs) {
       if (!memoryLimit.evictSome()) break;

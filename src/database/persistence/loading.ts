@@ -39,6 +39,10 @@ export class Loading {
   /** Counters for the most recent RDB file. */
   keysLoaded = 0;
   keysExpired = 0;
+  /** True while the commands of an AOF run. Unlike an RDB file, they leave no value half built. */
+  isReplaying = false;
+  /** Called when loading has ended. */
+  ended: () => void = () => {};
   /** Loads a function library. Returns an error message on failure. */
   library: (code: string, replaces?: boolean) => string | undefined = () => undefined;
   /** Receives the value of the `slot-import` aux field. */
@@ -93,5 +97,6 @@ export class Loading {
   end(): void {
     this.#engine.isLoading = false;
     this.#engine.keyspace.settings.expiry = this.#expiryMode;
+    this.ended();
   }
 }

@@ -18,6 +18,7 @@ import {
 import { RdbReader, type RdbReaderOptions } from '../../database/persistence/rdb/rdb-reader.ts';
 import { registeredTypes } from '../../database/types/registry.ts';
 import { expiryOf } from '../../storage/values/value.ts';
+import { reserveFor } from '../automatic-limit.ts';
 import type { Server } from '../server.ts';
 import { baseOf, imagePath, shapingSettings } from './image-facts.ts';
 
@@ -103,7 +104,8 @@ function whyUnusable<Kind>(
   if (accepts?.(anchor as AnchorOf<Kind>) === false) return outdated;
   if (settings !== shapingSettings(server)) return because('it was written with other settings');
   // It has the gaps between the values, which a load from the files would close.
-  const fits = image.sizeBytes + stateBytes < freeMemory(server.platform.host).bytes;
+  const { bytes, limitBytes } = freeMemory(server.platform.host);
+  const fits = image.sizeBytes + stateBytes + reserveFor(limitBytes, image.sizeBytes) / 2 < bytes;
   return fits ? undefined : because('it does not fit in the free memory');
 }
 

@@ -261,7 +261,8 @@ export class FileLoader {
   }
 
   #runSlice(): void {
-    const { clock, config, event } = this.#host;
+    const { clock, config, event, loading } = this.#host;
+    loading.isReplaying = true;
     const replay = this.#replay;
     const delay = config.integer('key-load-delay');
     const delayUs = delay < 0 ? -1 / delay : delay;
@@ -446,6 +447,7 @@ export class FileLoader {
   #finish(outcome: FileOutcome): void {
     this.#file?.close(() => {});
     this.#file = undefined;
+    this.#host.loading.isReplaying = false;
     const { cuts } = this.#replay;
     const path = this.#path;
     for (const cut of cuts) this.#host.loading.cuts.push({ ...cut, path });
