@@ -22,7 +22,7 @@ const reserve = { share: 1 / 16, bytesMin: 64 * mebibyte, limitShareMax: 1 / 4 }
 /** See (2). It is a share of the reserve, and also the lowest limit. */
 const graceShare = 1 / 8;
 /** See (5). The first is a share of the reserve, and the others are times. */
-const cache = { extraShare: 1 / 2, riseUs: 10_000_000, periodUsMax: 5_000_000 };
+const cache = { extraShare: 1 / 8, riseUs: 10_000_000, periodUsMax: 5_000_000 };
 /** How fast other users of the memory are assumed to grow. */
 const growthBytesPerUs = 1000;
 /** Compaction needs up to 2.5 margins, which are this share of the reserve. */

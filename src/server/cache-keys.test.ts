@@ -109,12 +109,29 @@ test('without maxmemory, a cache takes the free memory, and gives way to data an
   subject.fill(3, 'job:');
   const jobs = databases[0].size;
   assert.equal(subject.fill(40, 'page:'), 40);
-  assert.ok(subject.dataMegabytes >= 8 && subject.peakBytes < 48 * MB, `${subject.peakBytes}`);
+  assert.ok(subject.dataMegabytes >= 16 && subject.peakBytes < 52 * MB, `${subject.peakBytes}`);
   subject.swapBytes = 0;
   subject.neighborBytes = 34 * MB;
   subject.advance(10_000);
-  assert.ok(subject.dataMegabytes <= 6 && eviction.cacheKeys > 0);
+  assert.ok(subject.dataMegabytes <= 12 && eviction.cacheKeys > 0);
   assert.deepEqual([databases[0].size - eviction.cacheKeys, subject.problems], [jobs, []]);
   assert.ok(subject.fill(40, 'job:') >= 8);
   assert.deepEqual([eviction.cacheKeys, subject.problems.length], [0, 1]);
+});
+
+test('a large filter is accepted only if evicting cache keys can make room for it', () => {
+  const reserve = (pages: number, jobs: number): string => {
+    const { client, subject } = fullServer(pages, jobs);
+    subject.advance(200);
+    return client.ask('CMS.INITBYDIM', 'sketch', '50000', '1');
+  };
+  assert.match(reserve(10, 2000), /^-OOM/);
+  assert.equal(reserve(2000, 10), '+OK\r\n');
+});
+
+test('a cache keeps its keys until it is near the automatic limit', () => {
+  const subject = new Container({ 'cache-prefixes': 'page:' });
+  subject.fill(10, 'job:');
+  subject.fill(2, 'page:');
+  assert.equal(subject.server.engine.keyspace.eviction.evictedKeys, 0);
 });
