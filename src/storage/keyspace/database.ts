@@ -18,7 +18,6 @@ import type { StateOf } from '../memory/saved-state.ts';
 import type { Hasher } from '../structures/hasher.ts';
 import { keyAt, keyLength } from '../structures/record.ts';
 import type { Tables } from '../structures/table.ts';
-import { type TableStatistics, tableStatistics } from '../structures/table-statistics.ts';
 import type { Records } from '../values/records.ts';
 import {
   accessClock,
@@ -146,21 +145,6 @@ export class Database {
   /** The other structures that refer to records, for defragmentation. */
   get indexes(): { readonly fields: FieldIndex; readonly slots: SlotIndex | undefined } {
     return { fields: this.#fields, slots: this.#slots };
-  }
-
-  /** Bytes that the tables take, without the records. */
-  get tableBytes(): { readonly keys: number; readonly expiring: number } {
-    const { tables } = this.#host;
-    return { keys: tables.bytesUsed(this.#keys), expiring: tables.bytesUsed(this.#expiring) };
-  }
-
-  /** Occupancy statistics of the tables. */
-  get statistics(): { readonly keys: TableStatistics; readonly expiring: TableStatistics } {
-    const { arena } = this.#host;
-    return {
-      keys: tableStatistics(arena, this.#keys),
-      expiring: tableStatistics(arena, this.#expiring),
-    };
   }
 
   // Lookups.
@@ -558,12 +542,6 @@ export class Database {
     if ((state?.prefixes ?? '') === cachePrefixes) return;
     if (state !== undefined) host.tables.free(state.root);
     this.cache = cachePrefixes ? CacheIndex.create(host, cachePrefixes, this.size > 0) : undefined;
-  }
-
-  /** Adds a sampled average TTL to the estimate, with a weight of 2%. */
-  sawTtl(averageMs: number): void {
-    const before = this.averageTtlMs === 0 ? averageMs : this.averageTtlMs;
-    this.averageTtlMs = Math.floor(before / 50) * 49 + Math.floor(averageMs / 50);
   }
 
   #insert(hash: number, ref: number): void {

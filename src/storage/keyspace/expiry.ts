@@ -208,6 +208,12 @@ export class ActiveExpiry {
       this.#expired++;
     }
     this.#sampled += found.length;
-    if (living > 0) db.sawTtl(Math.floor(ttlSumMs / living));
+    if (living > 0) addTtlSample(db, Math.floor(ttlSumMs / living));
   }
+}
+
+/** Adds a sampled average TTL to the estimate, with a weight of 2%. */
+function addTtlSample(db: Database, averageMs: number): void {
+  const before = db.averageTtlMs === 0 ? averageMs : db.averageTtlMs;
+  db.averageTtlMs = Math.floor(before / 50) * 49 + Math.floor(averageMs / 50);
 }

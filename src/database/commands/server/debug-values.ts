@@ -128,10 +128,10 @@ export function htstats(ctx: Context): void {
   const { args, keyspace, reply } = ctx;
   const { databases } = keyspace;
   const db = databases[args.integer(2)] ?? fail('ERR Out of range database');
+  const text = (root: number): string => tableStats(ctx, tableStatistics(keyspace.arena, root));
   reply.verbatim(
     'txt',
-    `[Dictionary HT]\n${tableStats(ctx, db.statistics.keys)}[Expires HT]\n` +
-      tableStats(ctx, db.statistics.expiring),
+    `[Dictionary HT]\n${text(db.keysRoot)}[Expires HT]\n${text(db.expiringRoot)}`,
   );
 }
 

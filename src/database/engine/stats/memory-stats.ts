@@ -130,12 +130,13 @@ export class MemoryWatch {
   }
 
   #databases(): DatabaseMemory[] {
-    return this.#engine.keyspace.databases
+    const { databases, tables } = this.#engine.keyspace;
+    return databases
       .filter(({ size }) => size > 0)
-      .map(({ index, tableBytes: { expiring, keys } }) => ({
+      .map(({ expiringRoot, index, keysRoot }) => ({
         index,
-        keyTable: keys,
-        expiryTable: expiring,
+        keyTable: tables.bytesUsed(keysRoot),
+        expiryTable: tables.bytesUsed(expiringRoot),
       }));
   }
 }
