@@ -29,15 +29,18 @@ export class ServerCommands implements ServerMachine, ShutdownMachine {
 
   saveInBackground(mayWait: boolean): 'started' | 'scheduled' | 'saving' | 'rewriting' | 'failed' {
     const { saving, snapshots } = this.#server();
-    // If a backup, a Raft snapshot, a restart image or a kept copy prevents the save, schedule the
-    // save instead of returning an error.
+    // If a backup, a Raft snapshot or a kept copy prevents the save, schedule the save instead of
+    // returning an error.
     const waits =
       mayWait ||
       snapshots.running === 'backup' ||
       snapshots.running === 'raft' ||
-      snapshots.running === 'image' ||
       snapshots.running === 'previous';
     const outcome = saving.saveInBackground();
+    if (outcome === 'rewriting' && snapshots.running === 'image') {
+      saving.promise();
+      return 'started';
+    }
     if (outcome !== 'rewriting' || !waits) return outcome;
     saving.isScheduled = true;
     return 'scheduled';

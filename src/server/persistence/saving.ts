@@ -86,6 +86,7 @@ export class Saving {
    */
   #wasOutrun = false;
   #restUntilSeconds = 0;
+  #isPromised = false;
   #running: BackgroundSave | undefined;
   #jobs = 0;
   readonly #whenIdle: (() => void)[] = [];
@@ -102,7 +103,7 @@ export class Saving {
 
   /** Includes the pause before a save that lacked memory is repeated, which is no success. */
   get isInProgress(): boolean {
-    return this.isRunning || (this.isScheduled && this.#restUntilSeconds > 0);
+    return this.isRunning || (this.isScheduled && (this.#isPromised || this.#restUntilSeconds > 0));
   }
 
   /** True unless the last save failed. */
@@ -164,6 +165,8 @@ export class Saving {
     const { engine, platform, snapshots } = this.#server;
     if (this.isRunning) return 'saving';
     if (!snapshots.makeWay('rdb')) return 'rewriting';
+    if (this.#isPromised) this.isScheduled = false;
+    this.#isPromised = false;
     this.saves++;
     this.#restUntilSeconds = 0;
     this.#triedAtSeconds = this.#monotonicSeconds;
@@ -184,6 +187,15 @@ export class Saving {
     engine.latency.sample('fork', snapshots.latestBeginUs, engine.keyspace.nowMs);
     this.#log('notice', `Background saving started by pid ${pid}`);
     return 'started';
+  }
+
+  /**
+   * Schedules a save that counts as in progress from now on. It waits only for the thread of a
+   * cancelled restart image, of which clients know nothing.
+   */
+  promise(): void {
+    this.isScheduled = true;
+    this.#isPromised = true;
   }
 
   /**
