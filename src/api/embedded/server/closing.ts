@@ -48,19 +48,26 @@ export function closeServer(server: Server, closing: Closing, failed: (why: stri
 }
 
 function finishRun(server: Server, closing: Closing, failed: (why: string) => void): void {
-  const { aof } = server;
   awaitBackup(server, closing.isExiting ? exitingBackupMs : backupMsMax, (why) => {
     if (why !== undefined) failed(`backup error: ${why}`);
-    if (!closing.isExiting && !isSmall(server) && isWasteful(server) && !aof.rewrite.isRunning) {
-      aof.rewrite.begin();
-    }
-    const isDone = (): boolean => closing.isExiting || !aof.rewrite.isRunning;
-    poll(server, isDone, () => {
-      if (!aof.log.isOurs()) return;
-      compactIfSmall(server);
-      closing.compacted();
-      shutDown(server, closing);
-    });
+    // A rewrite cannot begin until the thread of a restart image has stopped.
+    server.images.cancel();
+    const isFree = (): boolean => closing.isExiting || server.snapshots.running !== 'image';
+    poll(server, isFree, () => compactAndStop(server, closing));
+  });
+}
+
+function compactAndStop(server: Server, closing: Closing): void {
+  const { aof } = server;
+  if (!closing.isExiting && !isSmall(server) && isWasteful(server) && !aof.rewrite.isRunning) {
+    aof.rewrite.begin();
+  }
+  const isDone = (): boolean => closing.isExiting || !aof.rewrite.isRunning;
+  poll(server, isDone, () => {
+    if (!aof.log.isOurs()) return;
+    compactIfSmall(server);
+    closing.compacted();
+    shutDown(server, closing);
   });
 }
 
