@@ -44,6 +44,7 @@ const lineWords = 16;
  */
 const evenMoveBytesMax = 256;
 const oddMoveBytesMax = 1024;
+const loopClearBytesMax = 384;
 
 const noBytes = new Uint8Array(0);
 const noWords = new Int32Array(0);
@@ -269,6 +270,20 @@ export abstract class ArenaMemory {
     this.willWrite(ref, at, length);
     const start = (((ref & chunkUnitMask) << 4) >>> ((ref >>> 22) & (ref >>> 23) & 1)) + at;
     fillShared(this.#bytes[ref >>> chunkShift], value, start, start + length);
+  }
+
+  /** Like `fill` with zeros, but faster for short ranges. */
+  clear(ref: number, at: number, length: number): void {
+    if (length <= 0 || length > loopClearBytesMax) {
+      this.fill(ref, at, length, 0);
+      return;
+    }
+    this.willWrite(ref, at, length);
+    const view = this.#views[ref >>> chunkShift];
+    let to = this.base(ref) + at;
+    const end = to + length;
+    for (; to + 8 <= end; to += 8) view.setFloat64(to, 0, true);
+    for (; to < end; to++) view.setUint8(to, 0);
   }
 
   /**

@@ -21,6 +21,8 @@
  * (2) A block has exactly one owner, which frees it.
  * (3) `usedBytes` is exactly the total size of the allocated blocks.
  * (4) Reference 0 is never allocated, because chunk 0 starts with its page table.
+ * (5) A block keeps no bytes of deleted data, because a restart image copies whole blocks. A new
+ *     block is cleared as far as its owner does not fill it, and an owner clears what it removes.
  */
 
 import { assert } from '../../common/base/assert.ts';
@@ -95,12 +97,34 @@ export class Arena extends ArenaMemory implements View {
 
   // Blocks.
 
-  /** Allocates an uninitialised block of at least `length` bytes (1 to just over 512 MiB). */
+  /**
+   * Allocates a block of at least `length` bytes (1 to just over 512 MiB). It is cleared for (5),
+   * but the caller must treat it as uninitialised.
+   */
   alloc(length: number): number {
+    return this.#allocCleared(length, 0);
+  }
+
+  /** Like `alloc`, for a caller that writes all `length` bytes. */
+  allocUnfilled(length: number): number {
+    return this.#allocCleared(length, length & ~7);
+  }
+
+  protected allocUncleared(length: number): number {
     return this.#allocator.alloc(length);
   }
 
-  /** Like `alloc`, but puts blocks of at most 32 MiB in WebAssembly chunks (kernel-memory.ts). */
+  #allocCleared(length: number, from: number): number {
+    const ref = this.allocUncleared(length);
+    // A dedicated chunk is new memory.
+    if (length <= ownChunkBytes) this.clear(ref, from, this.#allocator.sizeOf(ref) - from);
+    return ref;
+  }
+
+  /**
+   * Like `alloc`, but puts blocks of at most 32 MiB in WebAssembly chunks (kernel-memory.ts), and
+   * does not clear them.
+   */
   allocForKernels(length: number): number {
     return this.#allocator.allocForKernels(length);
   }
@@ -109,7 +133,7 @@ export class Arena extends ArenaMemory implements View {
   duplicate(ref: number): number {
     const size = this.sizeOf(ref);
     const isForKernels = this.#allocator.paged.isKernelChunk(ref >>> chunkShift);
-    const copy = isForKernels ? this.allocForKernels(size) : this.alloc(size);
+    const copy = isForKernels ? this.allocForKernels(size) : this.allocUnfilled(size);
     this.copyBlock(ref, 0, copy, 0, size);
     return copy;
   }
@@ -145,7 +169,7 @@ export class Arena extends ArenaMemory implements View {
       this.#offered = undefined;
       return this.#allocator.adopt(source.buffer as SharedArrayBuffer, start - head, length);
     }
-    const ref = this.alloc(length);
+    const ref = this.allocUnfilled(length);
     this.copyIn(ref, head, source, start, end);
     return ref;
   }
@@ -171,7 +195,21 @@ export class Arena extends ArenaMemory implements View {
    */
   resize(ref: number, kept: number, length: number): number {
     if (this.sizeFor(length) === this.sizeOf(ref)) return ref;
-    const moved = this.alloc(length);
+    const moved = this.#moved(ref, kept, length);
+    if (length <= ownChunkBytes) this.clear(moved, kept, length - kept);
+    return moved;
+  }
+
+  /** Like `resize`, for a caller that writes the bytes from `kept` to `length`. */
+  resizeUnfilled(ref: number, kept: number, length: number): number {
+    const size = this.sizeOf(ref);
+    if (this.sizeFor(length) !== size) return this.#moved(ref, kept, length);
+    this.clear(ref, length, size - length);
+    return ref;
+  }
+
+  #moved(ref: number, kept: number, length: number): number {
+    const moved = this.allocUnfilled(length);
     this.copyBlock(ref, 0, moved, 0, kept);
     this.free(ref);
     return moved;

@@ -60,7 +60,11 @@ export class PoisonedArena extends Arena {
 
   override alloc(length: number): number {
     this.#isAllocating = true;
-    return this.#poison(super.alloc(length + redZoneBytes));
+    return this.#poison(this.allocUncleared(length + redZoneBytes));
+  }
+
+  override allocUnfilled(length: number): number {
+    return this.alloc(length);
   }
 
   override allocForKernels(length: number): number {

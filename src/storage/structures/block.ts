@@ -21,10 +21,13 @@ export function grown(arena: Arena, ref: number, used: number, needed: number): 
 
 /**
  * Returns `ref` if the block is not too large for `used` bytes. Otherwise moves those bytes to a
- * smaller block and returns that block.
+ * smaller block and returns that block. The bytes after them are cleared.
  */
 export function shrunk(arena: Arena, ref: number, used: number): number {
-  return isFitting(arena, arena.sizeOf(ref), used) ? ref : arena.resize(ref, used, used);
+  const size = arena.sizeOf(ref);
+  if (!isFitting(arena, size, used)) return arena.resize(ref, used, used);
+  arena.clear(ref, used, size - used);
+  return ref;
 }
 
 /** Returns true if `size` is at most one step larger than `used` bytes require. */

@@ -155,6 +155,7 @@ export class FloatingListpacks {
     const total = byteLength(arena, ref, from);
     if (!isFitting(this.#arena, this.#arena.sizeOf(ref), total)) return this.#repacked(ref);
     arena.move(ref, 0, from, total);
+    arena.clear(ref, total, from);
     return ref;
   }
 
@@ -170,7 +171,7 @@ export class FloatingListpacks {
     const arena = this.#arena;
     const from = startOf(arena, ref);
     const total = byteLength(arena, ref, from);
-    const copied = arena.alloc(total);
+    const copied = arena.allocUnfilled(total);
     arena.copyBlock(ref, from, copied, 0, total);
     return copied;
   }
@@ -189,6 +190,8 @@ export class FloatingListpacks {
     const to = arena.sizeOf(moved) - tail - total;
     if (fits) {
       arena.move(ref, to, had, total);
+      arena.clear(ref, had, to - had);
+      arena.clear(ref, to + total, had - to);
     } else {
       arena.copyBlock(ref, had, moved, to, total);
       arena.free(ref);
@@ -222,6 +225,7 @@ export class FloatingListpacks {
       if (to < wordsBytes) return this.#listpacks.removeRange(ref, 0, removed);
       arena.move(ref, to + headerBytes, from + length + headerBytes, total - headerBytes);
     }
+    arena.clear(ref, from, to - from);
     arena.setI32(ref, 0, 0);
     this.#writeHead(ref, to, total, count, -removed);
     return this.#compacted(ref, total);
@@ -231,6 +235,7 @@ export class FloatingListpacks {
   #cutOff(ref: number, from: number, at: number, removed: number): number {
     const arena = this.#arena;
     const total = at + 1 - from;
+    arena.clear(ref, at + 1, byteLength(arena, ref, from) - total);
     arena.setU8(ref, at, terminator);
     this.#writeHead(ref, from, total, headerCount(arena, ref, from), -removed);
     return this.#compacted(ref, total);

@@ -126,7 +126,7 @@ export class IntSets {
 
   /** Copies an external intset that passed `checkIntset` into a new block. */
   adopt(bytes: Uint8Array, start: number, end: number): number {
-    const ref = this.#arena.alloc(end - start);
+    const ref = this.#arena.allocUnfilled(end - start);
     this.#arena.copyIn(ref, 0, bytes, start, end);
     return ref;
   }
@@ -134,7 +134,7 @@ export class IntSets {
   copy(ref: number): number {
     const arena = this.#arena;
     const length = byteLength(arena, ref);
-    const copied = arena.alloc(length);
+    const copied = arena.allocUnfilled(length);
     arena.copyBlock(ref, 0, copied, 0, length);
     return copied;
   }

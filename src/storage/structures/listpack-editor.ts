@@ -98,7 +98,7 @@ export class Listpacks {
 
   /** Copies an external listpack that passed validation (listpack-check.ts) into a new block. */
   adopt(bytes: Uint8Array, start: number, end: number): number {
-    const ref = this.#arena.alloc(end - start);
+    const ref = this.#arena.allocUnfilled(end - start);
     this.#arena.copyIn(ref, 0, bytes, start, end);
     return ref;
   }
@@ -106,7 +106,7 @@ export class Listpacks {
   copy(ref: number): number {
     const arena = this.#arena;
     const length = byteLength(arena, ref);
-    const copied = arena.alloc(length);
+    const copied = arena.allocUnfilled(length);
     arena.copyBlock(ref, 0, copied, 0, length);
     return copied;
   }
@@ -324,7 +324,7 @@ export class Listpacks {
   copyFrom(ref: number, at: number, count: number): number {
     const arena = this.#arena;
     const length = byteLength(arena, ref) - at;
-    const copied = arena.alloc(headerBytes + length);
+    const copied = arena.allocUnfilled(headerBytes + length);
     arena.copyBlock(ref, at, copied, headerBytes, length);
     arena.setU32(copied, 0, headerBytes + length);
     arena.setU16(copied, 4, Math.min(count, countUnknown));

@@ -42,7 +42,7 @@ export class QuicklistNodes {
 
   plainData(bytes: Uint8Array, start: number, end: number): number {
     const arena = this.#arena;
-    const data = arena.alloc(plainHeaderBytes + end - start);
+    const data = arena.allocUnfilled(plainHeaderBytes + end - start);
     arena.setI32(data, 0, end - start);
     arena.copyIn(data, plainHeaderBytes, bytes, start, end);
     return data;
@@ -104,7 +104,7 @@ export class QuicklistNodes {
 
   copyPlainData(data: number): number {
     const length = plainHeaderBytes + this.#arena.i32(data, 0);
-    const copied = this.#arena.alloc(length);
+    const copied = this.#arena.allocUnfilled(length);
     this.#arena.copyBlock(data, 0, copied, 0, length);
     return copied;
   }

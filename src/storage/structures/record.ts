@@ -81,7 +81,7 @@ export function writeRecordKey(
 /** Copies a record that ends with its key. */
 export function duplicateRecord(arena: Arena, ref: number): number {
   const length = keyAt(arena, ref) + keyLength(arena, ref);
-  const copy = arena.alloc(length);
+  const copy = arena.allocUnfilled(length);
   const count = (length + 3) >>> 2;
   const source = arena.words(ref);
   const target = arena.words(copy);

@@ -81,7 +81,7 @@ export class TableSegments {
 
   create(bytes: number, first: number, width: number): number {
     const arena = this.#arena;
-    const segment = arena.alloc(bytes);
+    const segment = arena.allocUnfilled(bytes);
     // V8 fills shared memory one element at a time, so words are faster than bytes.
     const base = arena.base(segment) >>> 2;
     arena.willWrite(segment, 0, bytes);

@@ -98,7 +98,7 @@ export class Fields {
     const words = plainWords + (expires ? timeWords : 0) + longKeyWords(end - start);
     const at = 4 + 4 * words + end - start;
     const isEmbedded = to - from <= embeddedBytesMax;
-    const ref = arena.alloc(isEmbedded ? at + to - from : at);
+    const ref = arena.allocUnfilled(isEmbedded ? at + to - from : at);
     writeRecordKey(arena, ref, words, isEmbedded ? 0 : hasBlock, bytes, start, end);
     if (isEmbedded) this.#embed(ref, at, value, from, to);
     else arena.setI32(ref, valueWord, this.#newBlock(value, from, to));
@@ -117,12 +117,12 @@ export class Fields {
     }
     if (isInBlock(arena, ref)) arena.free(arena.i32(ref, valueWord));
     if (to - from <= embeddedBytesMax) {
-      const moved = arena.resize(ref, at, at + to - from);
+      const moved = arena.resizeUnfilled(ref, at, at + to - from);
       arena.setI32(moved, 0, arena.i32(moved, 0) & ~hasBlock);
       this.#embed(moved, at, value, from, to);
       return moved;
     }
-    const moved = arena.resize(ref, at, at);
+    const moved = arena.resizeUnfilled(ref, at, at);
     arena.setI32(moved, 0, arena.i32(moved, 0) | hasBlock);
     arena.setI32(moved, valueWord, this.#newBlock(value, from, to));
     return moved;
@@ -176,11 +176,11 @@ export class Fields {
     const at = valueAt(arena, ref);
     const word = arena.i32(ref, valueWord);
     const length = isInBlock(arena, ref) ? at : at + word;
-    const copied = arena.alloc(length);
+    const copied = arena.allocUnfilled(length);
     arena.copyBlock(ref, 0, copied, 0, length);
     if (!isInBlock(arena, ref)) return copied;
     const blockBytes = blockHeadBytes + arena.i32(word, 0);
-    const block = arena.alloc(blockBytes);
+    const block = arena.allocUnfilled(blockBytes);
     arena.copyBlock(word, 0, block, 0, blockBytes);
     arena.setI32(copied, valueWord, block);
     return copied;
@@ -199,7 +199,7 @@ export class Fields {
   }
 
   #newBlock(value: Uint8Array, from: number, to: number): number {
-    const block = this.#arena.alloc(blockHeadBytes + to - from);
+    const block = this.#arena.allocUnfilled(blockHeadBytes + to - from);
     this.#arena.setI32(block, 0, to - from);
     this.#arena.copyIn(block, blockHeadBytes, value, from, to);
     return block;

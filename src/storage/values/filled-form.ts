@@ -102,7 +102,7 @@ export class FilledForms {
   #fill(form: number): number {
     const arena = this.#arena;
     const values = this.#values;
-    const root = arena.alloc(firstValueAt + values.length + 1);
+    const root = arena.allocUnfilled(firstValueAt + values.length + 1);
     arena.setU32(root, 0, firstValueAt + 1);
     arena.setU16(root, 4, 1);
     arena.setU8(root, headerBytes, integer32);

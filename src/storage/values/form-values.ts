@@ -39,7 +39,7 @@ export function valuesOfPairs(
   scratchView.setUint8(headerBytes, integer32);
   scratchView.setInt32(headerBytes + 1, form, true);
   scratchView.setUint8(headerBytes + 5, 5);
-  const root = arena.alloc(length);
+  const root = arena.allocUnfilled(length);
   const words = arena.words(root);
   const base = arena.base(root) >> 2;
   const count = (length + 3) >> 2;

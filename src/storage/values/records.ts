@@ -111,7 +111,7 @@ export class Records {
     extraWords = 0,
   ): number {
     const words = plainWords + rootWords + extraWords + longKeyWords(end - start);
-    const ref = this.#arena.alloc(4 + 4 * words + end - start);
+    const ref = this.#arena.allocUnfilled(4 + 4 * words + end - start);
     const flags = extraWords === 0 ? hasRoot : hasRoot | hasExpiry;
     writeRecordKey(this.#arena, ref, words, flags, bytes, start, end);
     this.#arena.setI32(ref, kindWord, kindOf(type, encoding));
@@ -137,7 +137,7 @@ export class Records {
     const words = own + extraWords + longKeyWords(end - start);
     const at = 4 + 4 * words + end - start;
     const tail = this.#tailFor(encoding, to - from);
-    const ref = arena.alloc(at + tail);
+    const ref = arena.allocUnfilled(at + tail);
     let flags = tail << tailShift;
     if (!isText) flags |= hasRoot;
     if (extraWords !== 0) flags |= hasExpiry;
@@ -153,7 +153,7 @@ export class Records {
     const arena = this.#arena;
     const words = plainWords + rootWords + longKeyWords(end - start);
     const tail = highBytes(lo, hi);
-    const ref = arena.alloc(4 + 4 * words + end - start + tail);
+    const ref = arena.allocUnfilled(4 + 4 * words + end - start + tail);
     writeRecordKey(arena, ref, words, hasRoot | (tail << tailShift), bytes, start, end);
     arena.setI32(ref, kindWord, kindOf(types.string, encodings.int));
     this.#writeInteger(ref, lo, hi);
@@ -176,13 +176,13 @@ export class Records {
     const isText = length <= embeddedBytesMax;
     const words = plainWords + (isText ? 0 : rootWords) + longKeyWords(end - start);
     const at = 4 + 4 * words + end - start;
-    const ref = arena.alloc(at + (isText ? length : 0));
+    const ref = arena.allocUnfilled(at + (isText ? length : 0));
     const flags = isText ? length << tailShift : hasRoot;
     writeRecordKey(arena, ref, words, flags, bytes, start, end);
     const encoding = isText ? encodings.raw : encodings.block;
     arena.setI32(ref, kindWord, kindOf(types.string, encoding));
     if (isText) return ref;
-    const block = arena.alloc(blockHeadBytes + length);
+    const block = arena.allocUnfilled(blockHeadBytes + length);
     arena.setI32(block, 0, length);
     arena.setI32(ref, rootWord, block);
     return ref;
@@ -349,6 +349,8 @@ export class Records {
   /** Truncates a string that was prepared for in-place changes. */
   shortenString(ref: number, length: number): void {
     const arena = this.#arena;
+    const removed = this.stringLength(ref) - length;
+    arena.clear(this.stringBlock(ref), this.stringAt(ref) + length, removed);
     if (encodingOf(arena, ref) === encodings.block) arena.setI32(rootOf(arena, ref), 0, length);
     else setTail(arena, ref, length);
   }
@@ -393,7 +395,7 @@ export class Records {
     const copied = this.#copyAs(ref, 0, bytes, start, end);
     if (encodingOf(arena, ref) !== encodings.block) return copied;
     const length = this.stringLength(ref);
-    const block = arena.alloc(blockHeadBytes + length);
+    const block = arena.allocUnfilled(blockHeadBytes + length);
     arena.copyBlock(rootOf(arena, ref), 0, block, 0, blockHeadBytes + length);
     arena.setI32(copied, rootWord, block);
     return copied;
@@ -468,13 +470,13 @@ export class Records {
     const head = arena.i32(ref, 0);
     const at = valueAt(arena, ref);
     if (((head & hasRoot) !== 0) === isRooted) {
-      const moved = arena.resize(ref, at, at + tail);
+      const moved = arena.resizeUnfilled(ref, at, at + tail);
       setTail(arena, moved, tail);
       return moved;
     }
     const length = keyLength(arena, ref);
     const words = (head & 7) + (isRooted ? rootWords : -rootWords);
-    const moved = arena.alloc(4 + 4 * words + length + tail);
+    const moved = arena.allocUnfilled(4 + 4 * words + length + tail);
     const flags = (isRooted ? hasRoot : 0) | (head & (hasExpiry | noEvict)) | (tail << tailShift);
     const start = arena.base(ref) + keyAt(arena, ref);
     writeRecordKey(arena, moved, words, flags, arena.bytes(ref), start, start + length);
@@ -519,7 +521,7 @@ export class Records {
     const words = own + (expiryFlag === 0 ? 0 : expiryWords) + longKeyWords(end - start);
     const to = 4 + 4 * words + end - start;
     const tailBytes = typeOf(arena, ref) === types.string ? tail : 0;
-    const moved = arena.alloc(to + tailBytes);
+    const moved = arena.allocUnfilled(to + tailBytes);
     const flags = rootFlag | expiryFlag | (arena.i32(ref, 0) & noEvict) | (tail << tailShift);
     writeRecordKey(arena, moved, words, flags, bytes, start, end);
     arena.setI32(moved, kindWord, arena.i32(ref, kindWord));

@@ -542,7 +542,7 @@ export class Sets {
 
   #newRecord(bytes: Uint8Array, start: number, end: number): number {
     const words = longKeyWords(end - start);
-    const record = this.#arena.alloc(4 + 4 * words + end - start);
+    const record = this.#arena.allocUnfilled(4 + 4 * words + end - start);
     writeRecordKey(this.#arena, record, words, 0, bytes, start, end);
     return record;
   }

@@ -33,7 +33,7 @@ export interface LeafRange {
 }
 
 export function createText(arena: Arena, bytes: Uint8Array, start: number, end: number): number {
-  const ref = arena.alloc(textAt + end - start);
+  const ref = arena.allocUnfilled(textAt + end - start);
   arena.setI32(ref, textWords.length, end - start);
   arena.setI32(ref, textWords.hasLinks, 0);
   arena.copyIn(ref, textAt, bytes, start, end);

@@ -38,7 +38,7 @@ export function createMember(
   end: number,
 ): number {
   const words = scoreWords + longKeyWords(end - start);
-  const record = arena.alloc(4 + 4 * words + end - start);
+  const record = arena.allocUnfilled(4 + 4 * words + end - start);
   writeRecordKey(arena, record, words, 0, bytes, start, end);
   setMemberScore(arena, record, score);
   return record;
