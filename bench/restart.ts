@@ -2,27 +2,34 @@
  * Measures restarts with the AOF: the time from the signal to the first reply with data.
  *
  *   node bench/restart.ts [--megabytes 600] [--data json,random,short,hashes,collections]
- *     [--documents 100000] [--rounds 1] [--peers Redis]
+ *     [--documents 100000] [--traffic json] [--rounds 1] [--peers Redis]
  *
  * The size is the data set's memory in Redis. Each server loads it once and rewrites its AOF.
  * Starling then writes its restart image, and one key in 64 is written again, which is half of the
  * longest tail that an idle server leaves. For a cold page cache, `dd` evicts the files before the
  * signal. All processes may use both cores. `--documents 0` skips the search.
+ *
+ * The web mix then runs beside the data set `--traffic`, after a start and during a snapshot. Its
+ * paced client needs Linux and a C compiler. `--traffic ''` skips it.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, globSync, readFileSync, rmSync } from 'node:fs';
+import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { bundleIfOld } from '../scripts/bundle.ts';
 import { sized } from './figures/measurement.ts';
 import { report } from './figures/summary.ts';
+import { LoopClients } from './harness/closed-loop.ts';
 import type { Command } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
 import { aofPath, type DataSet, dataSets, writeAof } from './harness/data-sets.ts';
+import { MixedRequests, mixes } from './harness/mixes.ts';
+import { PacedClient } from './harness/paced-client.ts';
 import { usualPeers } from './harness/peers.ts';
 import { exitOnSignals, freePort, starlingProgram, temporaryDirectory } from './harness/server.ts';
+import { percentile } from './harness/statistics.ts';
 import { warmFile, warmMemory } from './harness/warm-memory.ts';
 
 const { values: options } = parseArgs({
@@ -30,6 +37,7 @@ const { values: options } = parseArgs({
     megabytes: { type: 'string', default: '600' },
     data: { type: 'string', default: Object.keys(dataSets).join() },
     documents: { type: 'string', default: '100000' },
+    traffic: { type: 'string', default: 'json' },
     rounds: { type: 'string', default: '1' },
     peers: { type: 'string', default: 'Redis' },
   },
@@ -41,6 +49,7 @@ const waitMsMax = 600_000;
 const tailShare = 1 / 64;
 const withoutImage = ['--restart-image', 'no'];
 const withImage = ['--restart-image-min-size', '0'];
+const enablesImage = ['CONFIG', 'SET', 'restart-image', 'yes', 'restart-image-min-size', '0'];
 
 const cases = [
   { title: 'SIGTERM', signal: 'SIGTERM', isCold: false },
@@ -63,6 +72,14 @@ class Subject implements Disposable {
   constructor(program: readonly string[]) {
     this.#program = program;
     process.once('exit', this.#dispose);
+  }
+
+  get port(): number {
+    return this.#port;
+  }
+
+  has(pattern: string): boolean {
+    return globSync(pattern, { cwd: this.directory }).length > 0;
   }
 
   get isStarling(): boolean {
@@ -147,8 +164,8 @@ async function inRounds(measure: () => Promise<number>): Promise<number[]> {
 
 /** Makes a server that was started without an image write one. */
 async function awaitImage(subject: Subject): Promise<void> {
-  await subject.ask(['CONFIG', 'SET', 'restart-image', 'yes', 'restart-image-min-size', '0']);
-  await until(() => existsSync(join(subject.directory, 'dump.rdb.image')));
+  await subject.ask(enablesImage);
+  await until(() => subject.has('dump.rdb.image'));
 }
 
 /** Times the import, `open` and the first call in a new process. */
@@ -166,8 +183,12 @@ async function openSeconds(subject: Subject, usesImage: boolean): Promise<number
   return Number(execFileSync(process.execPath, args, { cwd, encoding: 'utf8' }));
 }
 
+function keysOf({ keyBytes }: DataSet): number {
+  return Math.ceil((megabytes * 1e6) / keyBytes);
+}
+
 async function measure(dataSet: DataSet): Promise<void> {
-  const keys = Math.ceil((megabytes * 1e6) / dataSet.keyBytes);
+  const keys = keysOf(dataSet);
   const scratch = temporaryDirectory();
   writeAof(scratch, dataSet, Math.ceil(keys * tailShare));
   const tail = readFileSync(join(scratch, aofPath));
@@ -218,8 +239,91 @@ async function measureSearch(documents: number): Promise<void> {
   report({ name, unit: 's', better: 'lower', own, peers: { 'No image': plain } });
 }
 
+/** Sends traffic in short steps, at least one, until `isOver`. Returns its figure. */
+type Traffic = (port: number, isOver: () => boolean) => Promise<number>;
+
+function throughputOf(mix: MixedRequests): Traffic {
+  const step = 2000;
+  return async (port, isOver) => {
+    let from = 0;
+    const batches = () => mix.batches(1, 7919 * from++);
+    const loop = { port, connections: 20, pipeline: 1, batches, reply: { replies: 1 } };
+    const clients = await LoopClients.open(loop);
+    const startMs = performance.now();
+    let requests = 0;
+    for (; requests === 0 || !isOver(); requests += step) await clients.run(step);
+    const seconds = (performance.now() - startMs) / 1000;
+    clients.close();
+    return requests / seconds;
+  };
+}
+
+/** A closed loop would send nothing during a stall, and so hide it. */
+function p99Of(mix: MixedRequests): Traffic {
+  const client = new PacedClient(mix.bytes, 20, 10_000);
+  return async (port, isOver) => {
+    const latenciesMs: number[] = [];
+    while (latenciesMs.length === 0 || !isOver()) {
+      for (const { latencyMs } of await client.run(port, 0.25)) latenciesMs.push(latencyMs);
+    }
+    return percentile(Float64Array.from(latenciesMs).sort(), 99);
+  };
+}
+
+function forSeconds(seconds: number): () => boolean {
+  const endMs = performance.now() + sized(1000 * seconds, 0);
+  return () => performance.now() >= endMs;
+}
+
+async function measureTraffic(dataSet: DataSet): Promise<void> {
+  using subject = new Subject(starlingProgram);
+  const mix = new MixedRequests(mixes[1]);
+  const throughput = throughputOf(mix);
+  await subject.load(dataSet, keysOf(dataSet));
+  // The mix's own keys must be among those that a start loads.
+  await subject.send(mix.bytes);
+
+  const afterStart = async (traffic: Traffic, usesImage: boolean): Promise<number> => {
+    await subject.restart('SIGTERM', withoutImage);
+    if (usesImage) {
+      await awaitImage(subject);
+      // With this minimum, the server reads the image and writes no other.
+      await subject.restart('SIGTERM', ['--restart-image-min-size', '1000gb']);
+    }
+    return traffic(subject.port, forSeconds(3));
+  };
+
+  const duringSnapshot = async (traffic: Traffic, isImage: boolean): Promise<number> => {
+    // A new process need not earn its first image.
+    await subject.restart('SIGTERM', withoutImage);
+    rmSync(join(subject.directory, 'dump.rdb'), { force: true });
+    await throughput(subject.port, forSeconds(3));
+    const [temporary, target] = isImage ? ['temp-*.image', '*.rdb.image'] : ['temp-*.rdb', '*.rdb'];
+    await subject.ask(isImage ? enablesImage : ['BGSAVE']);
+    await until(() => subject.has(temporary) || subject.has(target));
+    const figure = await traffic(subject.port, () => !subject.has(temporary));
+    if (!subject.has(target)) throw new Error('the snapshot was cancelled');
+    return figure;
+  };
+
+  for (const [when, run] of [
+    ['after a start', afterStart],
+    ['while an image is written, against BGSAVE', duringSnapshot],
+  ] as const) {
+    for (const [title, traffic, unit, better] of [
+      ['Throughput', throughput, '/s', 'higher'],
+      ['p99', p99Of(mix), 'ms', 'lower'],
+    ] as const) {
+      const own = await inRounds(() => run(traffic, true));
+      const plain = await inRounds(() => run(traffic, false));
+      report({ name: `${title} ${when}`, unit, better, own, peers: { 'No image': plain } });
+    }
+  }
+}
+
 exitOnSignals();
 await bundleIfOld();
 for (const name of options.data.split(',').filter(Boolean)) await measure(dataSets[name]);
 if (options.documents !== '0') await measureSearch(sized(Number(options.documents), 1000));
+if (options.traffic !== '') await measureTraffic(dataSets[options.traffic]);
 process.exit(0);

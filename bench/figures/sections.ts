@@ -137,7 +137,10 @@ of one build can differ by a factor of two or more.`,
 takes about 600 MB in Redis. The AOF has been rewritten, and one key in 64 has been written since.
 Starling has a [restart image](../operations/persistence.md#the-restart-image), and the last column
 compares it with \`restart-image no\`. \`open()\` is timed from its import. The search has 100,000
-hashes with six indexed fields. Files are in the page cache unless the row says otherwise.`,
+hashes with six indexed fields. Files are in the page cache unless the row says otherwise.
+The traffic is the [web mix](#traffic) beside the JSON strings, on 20 connections. It lasts 3
+seconds after a start, or as long as the snapshot. Its p99 is measured at 10,000 requests per
+second.`,
   },
   {
     id: 'latency',
