@@ -56,6 +56,8 @@ export interface Disk {
 
   /** Returns the space available in the directory's file system. Absent if that is not known. */
   freeBytes?(directory: string, done: Done<number>): void;
+  /** Finds out whether the directory's files take memory, as on a tmpfs. */
+  isInMemory?(directory: string, done: Done<boolean>): void;
 
   /** Returns the sorted names of the entries, without the directory's path. */
   readDirectory(path: string, done: Done<readonly string[]>): void;

@@ -19,6 +19,8 @@ export type ImageJobData = {
   readonly auxiliary: readonly FrozenAuxiliary[];
   readonly plan: ImagePlan;
   readonly path: string;
+  /** The previous image. Freeing a large file takes too long for the server's thread. */
+  readonly replaced: string;
   /** The memory of a `JobProgress`. */
   readonly progress: SharedArrayBuffer;
 };
@@ -26,7 +28,7 @@ export type ImageJobData = {
 export const imageJob: JobKind<ImageJobData> = {
   module: 'database/persistence/image-job',
   name: 'imageJob',
-  begin({ auxiliary, memory, path, plan, progress }, { disk, pause, report }): Job {
+  begin({ auxiliary, memory, path, plan, progress, replaced }, { disk, pause, report }): Job {
     const file = disk.openNow(path, 'write');
     if (file instanceof Failure) throw new Error(file.message);
     const sink = new FileSink(file, { syncsOften: true, isJob: true });
@@ -55,7 +57,8 @@ export const imageJob: JobKind<ImageJobData> = {
         const unsynced = sink.failure ?? file.datasyncNow();
         const unclosed = file.closeNow();
         const failed = unsynced ?? unclosed;
-        if (failed !== undefined) report(failed.message);
+        if (failed === undefined) disk.unlinkNow(replaced);
+        else report(failed.message);
         return true;
       },
       receive() {},

@@ -87,6 +87,9 @@ export function nodeDisk(
     freeBytes(path, done) {
       fs.statfs(at(path), (error, stats) => done(error ? failureOf(error) : freeBytesOf(stats)));
     },
+    isInMemory(path, done) {
+      fs.statfs(at(path), (error, stats) => done(error ? failureOf(error) : stats.type === tmpfs));
+    },
     readDirectory(path, done) {
       fs.readdir(at(path), 'latin1', (error, names) =>
         done(error ? failureOf(error) : names.sort()),
@@ -101,6 +104,7 @@ export function nodeDisk(
 
 /** Linux's magic numbers of FUSE, which includes virtiofs, and of Docker Desktop's layer on it. */
 const fuseTypes: readonly number[] = [0x65735546, 0x6a656a63];
+const tmpfs = 0x01021994;
 const usualBlockBytes = 4096;
 
 /**

@@ -308,6 +308,7 @@ export class ClusterMode implements ClusterService {
         removeSlots(this.#server, effect.slots);
         return;
       case 'deleteAll':
+        engine.propagation.omissions++;
         engine.keyspace.emptyAll(true);
         return;
       case 'releaseSlots':

@@ -1,4 +1,5 @@
 /** What a restart image must agree with, computed in the same way for writing and for loading. */
+import type { FileStat } from '../../common/platform/disk.ts';
 import { Failure } from '../../common/platform/failure.ts';
 import type { Anchor } from '../../database/persistence/image/format.ts';
 import {
@@ -43,10 +44,30 @@ export function baseOf(server: Server, kind: Anchor['kind']): string | undefined
   if (path === undefined) return undefined;
   const stat = disk.statNow(path);
   if (stat instanceof Failure || stat.kind !== 'file') return undefined;
-  const { modifiedMs, sizeBytes } = stat;
+  const { sizeBytes } = stat;
   const trailer = readPart(disk, path, [sizeBytes - trailerBytes, sizeBytes]);
   if (kind === 'rdb' && (trailer === noChecksum || trailer === '')) return undefined;
-  return [path.slice(path.lastIndexOf('/') + 1), sizeBytes, modifiedMs, trailer].join(' ');
+  return outlineOf(path, stat) + trailer;
+}
+
+/** Finds out, without blocking, whether the file seems to have changed. May call `done` at once. */
+export function probeBase(
+  server: Server,
+  { base, kind }: Anchor,
+  done: (hasChanged: boolean) => void,
+): void {
+  const path = basePath(server, kind);
+  if (path === undefined) {
+    done(true);
+    return;
+  }
+  server.platform.disk.stat(path, (stat) =>
+    done(stat instanceof Failure || !base.startsWith(outlineOf(path, stat))),
+  );
+}
+
+function outlineOf(path: string, { modifiedMs, sizeBytes }: FileStat): string {
+  return `${path.slice(path.lastIndexOf('/') + 1)} ${sizeBytes} ${modifiedMs} `;
 }
 
 function basePath({ aof, directory, raft }: Server, kind: Anchor['kind']): string | undefined {

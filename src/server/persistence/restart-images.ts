@@ -38,7 +38,7 @@ import type { RdbWriterOptions } from '../../database/persistence/rdb/rdb-writer
 import { registeredTypes } from '../../database/types/registry.ts';
 import { encodeState } from '../../storage/memory/saved-state.ts';
 import type { Server } from '../server.ts';
-import { baseOf, imagePath, shapingSettings } from './image-facts.ts';
+import { baseOf, imagePath, probeBase, shapingSettings } from './image-facts.ts';
 import { type ImageOrder, loadImage } from './image-loading.ts';
 import { rdbFormat } from './rdb-format.ts';
 
@@ -68,7 +68,12 @@ export class RestartImages implements Holder {
   #writingBytes = 0;
   /** Infinite until the server has loaded its own files. */
   #nextUs = Number.POSITIVE_INFINITY;
-  #freeDiskBytes = 0;
+  /** Without a measurement, nothing is written. */
+  #roomBytes = 0;
+  /** The calls of `#watchFiles` that the disk has yet to answer. */
+  #pendingCalls = 0;
+  /** The settings with which the data was loaded. */
+  #shapedBy = '';
   /** The changes that were kept from the AOF before the base with this number began. */
   #rewritten = { sequence: 0, omissions: 0 };
 
@@ -110,6 +115,7 @@ export class RestartImages implements Holder {
 
   loaded({ label: { anchor, derivedBytes }, path, sizeBytes }: ImageFile): void {
     this.#current = { anchor, derivedBytes, path, sizeBytes };
+    this.#server.directory.restrict(path);
   }
 
   /** Called when the server has loaded its own files. Removes an image that it has not used. */
@@ -120,7 +126,8 @@ export class RestartImages implements Holder {
       disk.unlink(path, () => {});
     }
     this.#nextUs = this.#server.engine.monotonicUs() + periodUs;
-    if (this.#isWorthwhile) this.#measureDisk();
+    this.#shapedBy = shapingSettings(this.#server);
+    this.#watchFiles();
   }
 
   /** Called when a rewrite takes its snapshot, which includes what the AOF lacks. */
@@ -137,10 +144,12 @@ export class RestartImages implements Holder {
     const nowUs = engine.monotonicUs();
     if (nowUs < this.#nextUs || shutdown.isInProgress) return;
     this.#nextUs = nowUs + periodUs;
-    if (!this.isEnabled) this.cancel();
-    this.#removeIfStale();
+    if (!this.isEnabled) {
+      this.cancel();
+      this.#removeIfStale();
+    }
+    this.#watchFiles();
     if (!this.#isWorthwhile) return;
-    this.#measureDisk();
     if (raft === undefined && aof.log.state !== 'on') return;
     const appendedBytes = raft === undefined ? aof.log.stream.takenBytes : replication.offset;
     if (!this.#schedule.isDue(this.#need, nowUs, appendedBytes)) return;
@@ -208,21 +217,46 @@ export class RestartImages implements Holder {
 
   /** See (1). */
   get #mayWrite(): boolean {
-    const { engine, platform, replication } = this.#server;
+    const { engine, platform, raft, replication } = this.#server;
     const { readers, reclaimer } = engine.keyspace;
     if (engine.isLoading || engine.gates.busy !== undefined) return false;
     if (readers !== undefined || !reclaimer.isIdle || replication.link?.isSyncing) return false;
-    return (
-      this.#freeDiskBytes >= roomFactor * this.#dataBytes && platform.buildId?.() !== undefined
-    );
+    // A load applies new settings to old values, except that a Raft log changes them in its order.
+    if (raft === undefined && this.#shapedBy !== shapingSettings(this.#server)) return false;
+    return this.#roomBytes >= roomFactor * this.#dataBytes && platform.buildId?.() !== undefined;
   }
 
-  /** Without a measurement, nothing is written. */
-  #measureDisk(): void {
-    const { directory, platform } = this.#server;
-    platform.disk.freeBytes?.(directory.path, (bytes) => {
-      this.#freeDiskBytes = bytes instanceof Failure ? 0 : bytes;
-    });
+  /** On a disk that does not answer, this neither blocks the server nor piles up calls. */
+  #watchFiles(): void {
+    if (this.#pendingCalls > 0) return;
+    const server = this.#server;
+    const { directory, platform } = server;
+    const { disk, host } = platform;
+    if (this.#current !== undefined) {
+      const removeIfChanged = (hasChanged: boolean): void => {
+        if (hasChanged) platform.clock.soon(() => server.event(() => this.#removeIfStale()));
+      };
+      probeBase(server, this.#current.anchor, this.#counted(removeIfChanged));
+    }
+    if (!this.#isWorthwhile) return;
+    const measure = (isInMemory: boolean | Failure): void => {
+      const memoryBytes = isInMemory === true ? freeMemory(host).bytes : Number.POSITIVE_INFINITY;
+      if (this.sizeBytes > Math.max(0, memoryBytes)) server.event(() => this.release());
+      const take = (bytes: number | Failure): void => {
+        this.#roomBytes = bytes instanceof Failure ? 0 : Math.min(bytes, memoryBytes);
+      };
+      disk.freeBytes?.(directory.path, this.#counted(take));
+    };
+    if (disk.isInMemory === undefined) measure(false);
+    else disk.isInMemory(directory.path, this.#counted(measure));
+  }
+
+  #counted<Result>(done: (result: Result) => void): (result: Result) => void {
+    this.#pendingCalls++;
+    return (result) => {
+      this.#pendingCalls--;
+      done(result);
+    };
   }
 
   /** An outdated image may hold data that has been deleted from all other files. */
@@ -232,9 +266,14 @@ export class RestartImages implements Holder {
     const { base, kind } = current.anchor;
     if (this.isEnabled && base === baseOf(this.#server, kind)) return;
     this.#current = undefined;
+    this.#remove(current.path);
+  }
+
+  /** Clients would wait while a large file is freed. */
+  #remove(path: string): void {
     const { platform, shutdown } = this.#server;
-    if (shutdown.isInProgress) platform.disk.unlinkNow(current.path);
-    else platform.disk.unlink(current.path, () => {});
+    if (shutdown.isInProgress) platform.disk.unlinkNow(path);
+    else platform.disk.unlink(path, () => {});
   }
 
   /** Returns the end of the AOF as an anchor, if the AOF has exactly the data in memory. */
@@ -283,7 +322,7 @@ export class RestartImages implements Holder {
       const isCancelled = this.#writingBytes === 0 || problem === 'cancelled';
       this.#writingBytes = 0;
       this.#server.engine.keyspace.arena.droppedBytes += plan.state.byteLength;
-      if (isCancelled) platform.disk.unlinkNow(path);
+      if (isCancelled) this.#remove(path);
       else this.#publish(path, image, problem);
       if (problem === undefined) platform.disk.syncDirectory(directory.path, () => {});
     };
@@ -291,7 +330,7 @@ export class RestartImages implements Holder {
     const unstarted = snapshots.run('image', {
       kind: imageJob,
       data: ({ freezeAuxiliary, memory, progress }) => {
-        return { auxiliary: freezeAuxiliary(), memory, path, plan, progress };
+        return { auxiliary: freezeAuxiliary(), memory, path, plan, progress, replaced: image.path };
       },
       yieldsTo: () => true,
       done(outcome) {

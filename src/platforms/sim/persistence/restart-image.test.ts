@@ -241,7 +241,7 @@ test('an image needs ample room, and is the first file to go when the disk fills
   assert.equal(server.image, undefined);
 });
 
-test('a small data set gets no image, and BGSAVE does not fail because of one', () => {
+test('a small data set gets no image, and BGSAVE behaves as if there were none', () => {
   const server = new Subject([...aof, '--restart-image-min-size', '32mb']);
   server.write(20);
   server.advance(3500);
@@ -249,10 +249,148 @@ test('a small data set gets no image, and BGSAVE does not fail because of one', 
   server.ask('CONFIG', 'SET', 'restart-image-min-size', 0);
   const live = server.server!;
   assert.ok(server.world.runUntil(() => live.snapshots.running === 'image', 5e6));
-  assert.equal(live.saving.saveInBackground(), 'rewriting');
-  assert.match(String(server.ask('BGSAVE')), /^Background saving s/);
-  server.advance(500);
+  server.send(['BGSAVE'], ['INFO', 'persistence']);
+  const [reply, info] = server.answers(2);
+  // A backup script copies the file as soon as no save is in progress.
+  assert.match(String(info), /rdb_bgsave_in_progress:1/);
+  assert.equal(reply, 'Background saving started');
+  assert.ok(server.world.runUntil(() => !live.saving.isInProgress, 1e6));
   assert.notEqual(server.machine.disk.contentOf('/dump.rdb'), undefined);
+  server.advance(500);
+  assert.equal(live.saving.saves, 1);
+});
+
+test('a restart applies an encoding limit that was changed at run time', () => {
+  const server = new Subject([...rdb, '--hash-max-listpack-entries', '1']);
+  server.ask('HSET', 'h', 'a', 1, 'b', 2);
+  server.ask('CONFIG', 'SET', 'hash-max-listpack-entries', 100);
+  server.advance(1500);
+  server.ask('SHUTDOWN');
+  server.restart(['--hash-max-listpack-entries', '100']);
+  assert.equal(server.ask('OBJECT', 'ENCODING', 'h'), 'listpack');
+});
+
+test('the flush of CLUSTER RESET, which the AOF lacks, gets into no image', () => {
+  const server = new Subject([...aof, '--cluster-enabled', 'yes', '--restart-image', 'no']);
+  server.ask('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
+  server.advance(2500);
+  assert.equal(server.ask('SET', 'k', 1), 'OK');
+  const live = server.server!;
+  live.event(() => live.cluster!.run(() => live.cluster!.cluster.effect({ do: 'deleteAll' })));
+  assert.equal(server.ask('DBSIZE'), 0);
+  server.ask('CONFIG', 'SET', 'restart-image', 'yes');
+  server.advance(3500);
+  assert.equal(server.image, undefined);
+});
+
+test('an image on a file system in memory needs ample memory, and gives it back', () => {
+  const server = new Subject();
+  server.ask('SET', 'k', 'x'.repeat(100_000));
+  const { activeBytes } = server.server!.engine.keyspace.arena;
+  let freeBytes = 2 * activeBytes;
+  server.restart(['--maxmemory', '0'], ({ disk, host }) => {
+    disk.isInMemory = (path, done) => disk.stat(path, () => done(true));
+    host.memoryLimitBytes = () => 2 ** 30;
+    host.memoryChargedBytes = () => 2 ** 30 - freeBytes;
+    return undefined;
+  });
+  server.advance(3500);
+  assert.equal(server.image, undefined);
+  freeBytes = 2 ** 29;
+  server.settle();
+  freeBytes = activeBytes / 2;
+  server.advance(2500);
+  assert.equal(server.image, undefined);
+});
+
+test('clients wait neither for the checks of an image nor for the removal of the old one', () => {
+  const server = new Subject();
+  server.ask('SET', 'k', 1);
+  server.settle();
+  const waits: string[] = [];
+  server.restart([], ({ disk }) => {
+    const [openNow, renameNow] = [disk.openNow.bind(disk), disk.renameNow.bind(disk)];
+    disk.openNow = (path, how) => {
+      if (path.endsWith('.base.rdb')) waits.push('open');
+      return openNow(path, how);
+    };
+    disk.renameNow = (from, to) => {
+      if (to.endsWith(imagePath) && server.image !== undefined) waits.push('replace');
+      return renameNow(from, to);
+    };
+    return undefined;
+  });
+  waits.length = 0;
+  server.advance(3500);
+  assert.equal(waits.join(), '');
+  server.ask('SET', 'k', 'x'.repeat(100_000));
+  server.advance(3500);
+  assert.match(server.log, /Restart image saved/);
+  assert.ok(!waits.includes('replace'));
+});
+
+test('an image loses the permissions that were taken from the data files', () => {
+  const server = new Subject();
+  server.ask('SET', 'k', 1);
+  server.settle();
+  const changed: string[] = [];
+  server.restart([], ({ disk }) => {
+    const statNow = disk.statNow.bind(disk);
+    disk.statNow = (path) => {
+      const stat = statNow(path);
+      const mode = path.endsWith('appendonlydir') ? 0o700 : 0o644;
+      return 'mode' in stat ? { ...stat, mode } : stat;
+    };
+    disk.chmodNow = (path, mode) => void changed.push(`${path} ${mode.toString(8)}`);
+    return undefined;
+  });
+  assert.match(changed.join(), /dump\.rdb\.image 600/);
+});
+
+test('an image has no deleted bytes in the unused parts of blocks', () => {
+  const server = new Subject([...aof, '--restart-image', 'no']);
+  const run = (...requests: (string | number)[][]): void => {
+    server.send(...requests);
+    server.answers(requests.length);
+  };
+  const text = (letter: string, length: number): string => letter.repeat(length);
+  const sizes = [9, 30, 61, 300, 600, 1100, 3000, 9000, 40_000];
+  // The values below reuse these blocks and their pages.
+  const dead = sizes.flatMap((size) => [0, 1, 2, 3].map((i) => [`d${size}.${i}`, text('~', size)]));
+  run(['MSET', ...dead.flat()], ['DEL', ...dead.map(([key]) => key)]);
+  for (const size of sizes) {
+    const [gone, kept] = [text('~', size), text('k', size - 7)];
+    const many = Array.from({ length: 12 }, (_, i) => kept + i);
+    const key = (name: string): string => name + size;
+    run(
+      ['SET', key('new'), kept],
+      ['SET', key('shorter'), gone],
+      ['SET', key('shorter'), kept],
+      ['APPEND', key('grown'), kept],
+      ['APPEND', key('grown'), kept],
+      ['HSET', key('hash'), 'a', kept, 'b', gone, 'c', gone],
+      ['HDEL', key('hash'), 'c'],
+      ['HSET', key('hash'), 'b', kept],
+      ['SADD', key('set'), ...many, gone],
+      ['SREM', key('set'), gone],
+      ['ZADD', key('zset'), ...many.flatMap((member) => [1, member]), 2, gone],
+      ['ZREM', key('zset'), gone],
+      ['RPUSH', key('list'), gone, gone, ...many, gone, gone, gone],
+      ['LPOP', key('list')],
+      ['RPOP', key('list')],
+      ['LTRIM', key('list'), 1, -2],
+      ['LREM', key('list'), 0, gone],
+      ['XADD', key('stream'), '*', 'f', kept],
+      ['JSON.SET', key('json'), '$', JSON.stringify({ a: many, b: gone })],
+      ['JSON.DEL', key('json'), '$.b'],
+    );
+  }
+  const digest = digestOf(server);
+  server.ask('CONFIG', 'SET', 'restart-image', 'yes');
+  server.settle();
+  assert.deepEqual(server.image!.match(/.{0,12}~{4,}/gs)?.map((it) => it.slice(0, 16)) ?? [], []);
+  assert.ok(server.restart(['--restart-image', 'yes']));
+  assert.equal(digestOf(server), digest);
 });
 
 test('an index is restored and follows the tail, unless a rebuild would differ', () => {
@@ -382,4 +520,16 @@ slowTest('Raft members start from their images, with the settings and the entrie
   write('HSET', 'h', 'a', '1', 'b', '2');
   assert.equal(write('OBJECT', 'ENCODING', 'h'), 'hashtable');
   assert.deepEqual(group.alarms, []);
+});
+
+test('a Raft member writes no image during an import, whose values belong to no key', () => {
+  const group = new Group(1, { args: [...imageArgs, '--restart-image', 'no'] });
+  const { leader } = group;
+  assert.equal(group.ask(leader, 'REPLICAOF', '10.9.9.9', '6379'), 'OK');
+  assert.equal(group.ask(leader, 'CONFIG', 'SET', 'restart-image', 'yes'), 'OK');
+  group.advance(4000);
+  assert.ok(!leader.hasLogged(/Restart image saved/));
+  group.ask(leader, 'REPLICAOF', 'NO', 'ONE');
+  group.advance(4000);
+  assert.ok(leader.hasLogged(/Restart image saved/));
 });

@@ -13,6 +13,7 @@ export interface SnapshotsHost extends LocalMember {
   readonly transport: Pick<Transport, 'isResponsive' | 'of' | 'outbound'>;
   readonly settings: Pick<SharedSettings, 'all'>;
   readonly comparison: Pick<Comparison, 'repair'>;
+  readonly import: { readonly isFollowed: boolean };
   readonly leaderRole: { readonly preference: Pick<Preference, 'successors'> };
   readonly leader: Pick<Leader, 'leadership' | 'remote'> | undefined;
 }

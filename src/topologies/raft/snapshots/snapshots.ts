@@ -100,7 +100,8 @@ export class Snapshots {
     const isRetry = this.problem !== '' && backpressure.isOutOfSpace && !transfers.isReceiving;
     const isAsked = this.isWanted && applier.appliedIndex >= this.#wantedIndex;
     if ((isDue || isRetry || isAsked) && host.snapshots.makeWay('raft')) this.#take();
-    else host.images.tick(() => applier.mark);
+    // The values that an import is reading belong to no key.
+    else if (!this.#raft.import.isFollowed) host.images.tick(() => applier.mark);
   }
 
   /** How much of the room between the threshold and the limit the log has used. */
