@@ -5,13 +5,13 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import type { TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { extent } from '../../../src/common/base/extent.conformance.ts';
 import { Prng } from '../../../src/common/base/prng.ts';
-import { longTest } from '../../../src/common/base/slow-test.conformance.ts';
 import { scratchDirectory } from '../program.ts';
 import { root, runOnce } from './application.ts';
 
-const deployments = 20;
+const deployments = extent(1, 20);
 
 /** A lookup would mean that the flag has missed a name. It must not leave the machine. */
 const noLookups = `data:text/javascript,import dns from 'node:dns';
@@ -78,33 +78,29 @@ async function start(t: TestContext, code: string, variables: object) {
 
 const onUnix = { skip: process.platform === 'win32' && 'needs signals' };
 
-longTest(
-  'overlapping deployments cause no error, lost message or repeated job',
-  onUnix,
-  async (t) => {
-    const random = new Prng(Number(process.env.STARLING_PROPERTY_SEED ?? 1));
-    const directory = scratchDirectory(t);
-    const deploy = (code: string) =>
-      start(t, code, {
-        STARLING_DIR: directory,
-        STARLING_OPTIONS: `{"inline":${random.chance(0.5)}}`,
-      });
-    let old = await Promise.all([web, worker].map(deploy));
-    for (let i = 0; i < deployments; i++) {
-      const next = await Promise.all([web, worker].map(deploy));
-      if (random.chance(0.5)) await Promise.all(old.map((stop) => stop()));
-      else for (const stop of random.chance(0.5) ? old : old.toReversed()) await stop();
-      old = next;
-    }
-    for (const stop of old) await stop();
-    const added = ((await runOnce(directory, ['HVALS', 'added'])) as string[]).map(Number);
-    const done = (await runOnce(directory, ['LRANGE', 'done', '0', '-1'])) as string[];
-    const waiting = (await runOnce(directory, ['LLEN', 'bull:jobs:wait'])) as number;
-    assert.equal(new Set(done).size, done.length);
-    assert.deepEqual(
-      [added.length, done.length + waiting],
-      [deployments + 1, added.reduce((sum, count) => sum + count)],
-    );
-    t.diagnostic(`${done.length} jobs`);
-  },
-);
+test('overlapping deployments cause no error, lost message or repeated job', onUnix, async (t) => {
+  const random = new Prng(Number(process.env.STARLING_PROPERTY_SEED ?? 1));
+  const directory = scratchDirectory(t);
+  const deploy = (code: string) =>
+    start(t, code, {
+      STARLING_DIR: directory,
+      STARLING_OPTIONS: `{"inline":${random.chance(0.5)}}`,
+    });
+  let old = await Promise.all([web, worker].map(deploy));
+  for (let i = 0; i < deployments; i++) {
+    const next = await Promise.all([web, worker].map(deploy));
+    if (random.chance(0.5)) await Promise.all(old.map((stop) => stop()));
+    else for (const stop of random.chance(0.5) ? old : old.toReversed()) await stop();
+    old = next;
+  }
+  for (const stop of old) await stop();
+  const added = ((await runOnce(directory, ['HVALS', 'added'])) as string[]).map(Number);
+  const done = (await runOnce(directory, ['LRANGE', 'done', '0', '-1'])) as string[];
+  const waiting = (await runOnce(directory, ['LLEN', 'bull:jobs:wait'])) as number;
+  assert.equal(new Set(done).size, done.length);
+  assert.deepEqual(
+    [added.length, done.length + waiting],
+    [deployments + 1, added.reduce((sum, count) => sum + count)],
+  );
+  t.diagnostic(`${done.length} jobs`);
+});
