@@ -84,6 +84,8 @@ async function openDatabase(base: string): Promise<Database> {
   const { open } = await import('../embedded/index.ts');
   const directory = process.env.STARLING_DIR || defaultDirectory;
   try {
+    if (directory.includes('://') && !directory.startsWith('file:'))
+      throw new TypeError("a server's URL belongs in REDIS_URL");
     const options = { keepsProcess: false, ...optionsOf(process.env) };
     for (const name of ['backupTo', 'restoreFrom'] as const) {
       if (typeof options[name] === 'string') options[name] = fromBase(base, options[name]);

@@ -2,6 +2,9 @@
  * Passes the flag on to child processes and threads. They inherit the address, which works only
  * with the flag. They get it as a path, because Node looks for a package from the working
  * directory, and a child may have another.
+ *
+ * (1) Next.js 15 rewrites NODE_OPTIONS for its children, and joins the values of a repeated option
+ *     into one path. The flag therefore stays the option that it was, and is never added twice.
  */
 
 /** Matches a package's subpath. The package may be installed under any name. */
@@ -17,20 +20,27 @@ export function passToChildren(file: string): void {
       return false;
     }
   };
-  const option = `--require ${JSON.stringify(file)}`;
-  const preloads = new RegExp(
-    `(?<=^| )(?:--import|--require|-r)(?:=| +)"?(${specifier})"?(?= |$)`,
-    'g',
-  );
-  const given = process.env.NODE_OPTIONS ?? '';
-  const options = given.replace(preloads, (whole, name) => (isOwn(name) ? option : whole));
-  process.env.NODE_OPTIONS = options.includes(option) ? options : `${options} ${option}`.trim();
+  const url = process.getBuiltinModule('node:url').pathToFileURL(file).href;
+  const quoted = JSON.stringify(file);
+  const optionFor = (flag: string, path = quoted): string =>
+    flag.startsWith('--import') ? `--import=${url}` : `--require=${path}`;
+  let usedFlag = '--require';
   // `fork` passes these on.
   const { execArgv } = process;
-  for (const [i, word] of execArgv.entries()) {
-    const [, flag, name] = new RegExp(`^(--import=|--require=)?(${specifier})$`).exec(word) ?? [];
+  for (let i = execArgv.length - 1; i >= 0; i--) {
+    const [, flag, name] =
+      new RegExp(`^(--import=|--require=)?(${specifier})$`).exec(execArgv[i]) ?? [];
     if (name === undefined || !isOwn(name)) continue;
-    if (flag === undefined) execArgv.splice(i - 1, 2, '--require', file);
-    else execArgv[i] = `--require=${file}`;
+    usedFlag = flag ?? execArgv[--i];
+    execArgv.splice(i, flag === undefined ? 2 : 1, optionFor(usedFlag, file));
   }
+  const preloads = new RegExp(
+    `(?<=^| )(--import|--require|-r)(?:=| +)"?(${specifier})"?(?= |$)`,
+    'g',
+  );
+  const options = (process.env.NODE_OPTIONS ?? '').replace(preloads, (whole, flag, name) =>
+    isOwn(name) ? optionFor(flag) : whole,
+  );
+  const hasFlag = [url, file, quoted].some((form) => options.includes(form));
+  process.env.NODE_OPTIONS = hasFlag ? options : `${options} ${optionFor(usedFlag)}`.trim();
 }

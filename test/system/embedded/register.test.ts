@@ -140,6 +140,22 @@ test('children and threads find the database, which their parent has not opened'
   assert.deepEqual(fs.readdirSync(elsewhere), []);
 });
 
+test('children get the flag once, as the option that it was, in any spelling', async (t) => {
+  const project = new Project(t, {
+    'nest.cjs': `const { NODE_OPTIONS } = process.env;
+      console.log(NODE_OPTIONS.match(/--(?:import|require)/g).join());
+      // Next.js rewrites the options like this.
+      process.env.NODE_OPTIONS = NODE_OPTIONS.replace(/--require[ =]"([^" ]*)"/g, '--require=$1');
+      if (process.send === undefined) require('node:child_process').fork(__filename);`,
+  });
+  for (const option of ['--import', '--require']) {
+    const once = Array(2).fill(`--require,${option}`);
+    assert.deepEqual(await project.run([option, flag[1], 'nest.cjs']), once);
+    const NODE_OPTIONS = `${option} ${flag[1]}`;
+    assert.deepEqual(await project.run(['nest.cjs'], { NODE_OPTIONS }), once);
+  }
+});
+
 test("a deployment's own server replaces the database, also below a package manager", async (t) => {
   const project = new Project(t, {
     'show.cjs': `const { REDIS_HOST, REDIS_PASSWORD, REDIS_PORT, REDIS_URL } = process.env;
@@ -166,7 +182,7 @@ test('a mistake in the options is reported, and the next connection tries again'
   const project = new Project(t, {
     'app.cjs': `${counter}
       count().catch((error) => console.log(error.message)).then(() => {
-        process.env.STARLING_OPTIONS = '';
+        process.env.STARLING_OPTIONS = process.env.STARLING_DIR = '';
         return count();
       }).then(console.log);`,
   });
@@ -175,6 +191,8 @@ test('a mistake in the options is reported, and the next connection tries again'
   const { errors, lines } = await start('{"backupto":"x"}');
   assert.match(lines.join(), /STARLING_OPTIONS: open has no option 'backupto'.*,1$/);
   assert.match(errors, /StarlingWarning: starling\/register cannot open/);
+  const server = await project.start([...flag, 'app.cjs'], { STARLING_DIR: 'redis://own' }).end();
+  assert.match(server.lines[0], /a server's URL belongs in REDIS_URL/);
   const invalid = await start('requirepass=secret');
   assert.match(invalid.errors, /STARLING_OPTIONS must be a JSON object/);
   assert(invalid.code === 1 && !invalid.errors.includes('secret'));
