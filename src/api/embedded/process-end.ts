@@ -9,7 +9,7 @@
  *     with promise jobs. Nothing follows an uncaught exception, so a last listener is added before.
  */
 import { constants } from 'node:os';
-import { queueMicrotask } from '../../platforms/node/timers.ts';
+import { queueMicrotask, setImmediate } from '../../platforms/node/timers.ts';
 
 export interface EndListener {
   /** True if `exit` must also be called before a signal ends the process. */
@@ -21,7 +21,9 @@ export interface EndListener {
 }
 
 const listeners = new Set<EndListener>();
-const signals = ['SIGTERM', 'SIGINT'] as const;
+/** A terminal that closes sends SIGHUP, and nodemon restarts a program with SIGUSR2. */
+const signals: readonly NodeJS.Signals[] =
+  process.platform === 'win32' ? ['SIGTERM', 'SIGINT'] : ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR2'];
 /** Marks the signal listener of every copy of this module. */
 const ownMark = Symbol.for('starling.signal-listener');
 let isExiting = false;
@@ -94,7 +96,10 @@ function listenerAdded(event: string | symbol, listener: object): void {
 }
 
 function listenerRemoved(event: string | symbol, listener: object): void {
-  if (!(ownMark in listener) && signals.some((signal) => signal === event)) followSignals();
+  if (ownMark in listener || !signals.some((signal) => signal === event)) return;
+  followSignals();
+  // NestJS now sends the signal again. It arrives only if the event loop polls once more.
+  setImmediate(() => setImmediate(() => {}));
 }
 
 /** Returns a function that removes the listener. */
