@@ -8,17 +8,17 @@ import type { Argument, Call, Redis, Reply } from 'starling/module';
 
 declare const redis: Redis;
 
-// 0.6.0: wrappers that implement Redis.
+// 0.6.0: wrappers that implement Redis, with the type argument that the changelog gives.
 export const logged: Redis = {
   call(command, ...args) {
     console.log(command.toUpperCase(), args.length);
-    return redis.call(command, ...args);
+    return redis.call<never>(command, ...args);
   },
-  callBuffer: (command, ...args) => redis.callBuffer(command, ...args),
+  callBuffer: (command, ...args) => redis.callBuffer<never>(command, ...args),
 };
 export const prefixed = (prefix: string): Redis => ({
   ...redis,
-  call: (command, key, ...args) => redis.call(command, prefix + String(key), ...args),
+  call: (command, key, ...args) => redis.call<never>(command, prefix + String(key), ...args),
 });
 export const generic: Redis = {
   call: <Value = Reply,>(command: string, ...args: Argument[]) =>
@@ -31,10 +31,10 @@ export class Counting implements Redis {
   count = 0;
   call<Value = Reply>(command: string, ...args: Argument[]): Value {
     this.count++;
-    return redis.call(command, ...args);
+    return redis.call<Value>(command, ...args);
   }
   callBuffer<Value = Reply<Uint8Array>>(command: string, ...args: Argument[]): Value {
-    return redis.callBuffer(command, ...args);
+    return redis.callBuffer<Value>(command, ...args);
   }
 }
 export const fake: Redis = { call: () => null as never, callBuffer: (name) => name as never };

@@ -75,16 +75,18 @@ export const count: number = redis.call('GET', 'k');
 export const hash: Record<string, string> = redis.call('HGETALL', 'k');
 // @ts-expect-error
 redis.call('RPUSH', 'k', redis.call('LINDEX', 'k', 0));
+// @ts-expect-error
+export const document: { score: number } = redis.call('JSON.GET', 'k');
+// @ts-expect-error
+export const encoded: { score: number } = redis.callBuffer('JSON.GET', 'k');
 
 // What compiled with 0.6.0 and was true.
 is<string>()(redis.call<string>('GET', 'k'));
 is<{ length: number }>()(redis.call<{ length: number }>('HVALS', 'k'));
-export const encoding: string | null = redis.call('OBJECT', 'ENCODING', 'k');
-export const names: readonly string[] | undefined = redis.call('SORT', 'k');
-export const sorted = new Set<string>(redis.call('SORT', 'k'));
-export const echoed: Uint8Array = redis.callBuffer('ECHO', 'k');
+export const sorted = new Set(redis.call<string[]>('SORT', 'k'));
+export const echoed: Uint8Array = redis.callBuffer<Uint8Array>('ECHO', 'k');
 export const wide: Reply<Uint8Array> = redis.callBuffer('GET', 'k');
-redis.call('SET', 'k', redis.call('ECHO', redis.call('INCR', 'k')));
+redis.call('SET', 'k', redis.call<string>('ECHO', redis.call('INCR', 'k')));
 is<'OK' | null>()(redis.call('SET', 'k', 'v', 'NX', 'PX', words[0]));
 is<Buffer | null>()(redis.callBuffer('SET', 'k', 'v', 'NX', 'GET'));
 is<'OK'>()(redis.call('MSET', ...words));
@@ -93,7 +95,7 @@ is<0 | 1>()(redis.call('SADD', 'k', words[0]));
 is<0 | 1>()(redis.call('PEXPIRE', 'k', 1));
 export const popped: [string, string] | [] = redis.call('ZPOPMIN', 'k');
 declare const method: 'call' | 'callBuffer';
-export const either: string | Uint8Array | null = redis[method]('GET', 'k');
+export const either: Reply<Uint8Array> = redis[method]('GET', 'k');
 is<number>()(redis[method]<number>(words[0], ...words));
 types.commands.rest.run(redis, [new Uint8Array(1)], ['s', 1]);
 types.commands['types.all'].run(redis, ['a', 'b'], [1, new Uint8Array(1), 's']);

@@ -41,12 +41,12 @@ export interface Call<Text> {
   <Value = Reply<Text>, _ extends readonly Argument[] = []>(
     command: string,
     ...args: Argument[]
-  ): Value;
+  ): NoInfer<Value>;
   // A choice between `call` and `callBuffer` is callable only through a signature that both have.
   <Value = Reply<Bytes>, _ extends readonly Argument[] = []>(
     command: string,
     ...args: Argument[]
-  ): Value;
+  ): NoInfer<Value>;
 }
 
 /** The types that an argument can have, and the values that the handler receives for them. */
