@@ -1,6 +1,6 @@
 /** Finds free ports for hosted servers. Another program may take one before it is used. */
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createServer, type Server } from 'node:net';
 
 const portTriesMax = 10;
 
@@ -30,9 +30,25 @@ export function startFailure(reason: string): Error {
  * returned twice.
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
-  const probes = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
+  const probes = Array.from({ length: count }, () => probeOf(0));
   await Promise.all(probes.map((probe) => once(probe, 'listening')));
   const ports = probes.map((probe) => (probe.address() as AddressInfo).port);
   await Promise.all(probes.map((probe) => once(probe.close(), 'close')));
   return ports;
+}
+
+export async function isFreePort(port: number): Promise<boolean> {
+  try {
+    const probe = probeOf(port);
+    await once(probe, 'listening');
+    await once(probe.close(), 'close');
+    return port !== 0;
+  } catch {
+    return false;
+  }
+}
+
+/** Without `exclusive`, the workers of `node:cluster` would share their primary's listener. */
+function probeOf(port: number): Server {
+  return createServer().listen({ port, host: '127.0.0.1', exclusive: true });
 }

@@ -34,12 +34,14 @@ import type { Database } from './index.ts';
 import { type FromServer, farewell } from './messages.ts';
 import { LatestModules } from './modules.ts';
 import { changedFilesWarning, Demand } from './owner-options.ts';
+import { pause } from './pause.ts';
 import { onProcessEnd } from './process-end.ts';
-import { pause, type Role, takeRole } from './roles.ts';
+import { type Role, takeRole } from './roles.ts';
 import { hasHandover } from './sessions/handover-file.ts';
 import type { Settings } from './settings.ts';
 import { snapshotOf } from './snapshot.ts';
 import { Streams } from './streams.ts';
+import { TcpPort } from './tcp-port.ts';
 import { urlOf } from './url.ts';
 
 const backoffMsMin = 50;
@@ -62,6 +64,7 @@ export class OpenDatabase extends Caller implements Database {
   readonly #closing = new AbortController();
   readonly #renewal: NodeJS.Timeout;
   readonly #demand: Demand;
+  readonly #port: TcpPort;
   protected readonly connections: Connections;
   readonly #streams: Streams;
   readonly #endRoute: () => void;
@@ -89,6 +92,7 @@ export class OpenDatabase extends Caller implements Database {
     this.#address = socketAddress(directory);
     this.#directory = new DataDirectory(directory, settings);
     this.#demand = new Demand(settings.policy);
+    this.#port = new TcpPort(directory, settings);
     this.connections = new Connections((failures) => this.#connect(failures), settings.password);
     this.#streams = new Streams({
       directory,
@@ -115,6 +119,10 @@ export class OpenDatabase extends Caller implements Database {
 
   get url(): string {
     return urlOf(this.#address, this.#settings.password);
+  }
+
+  get port(): number | undefined {
+    return this.#port.number;
   }
 
   // Clients modify their options, so each call returns a new object.
@@ -309,6 +317,7 @@ export class OpenDatabase extends Caller implements Database {
       address: this.#address,
       settings: this.#settings,
       demand: this.#demand,
+      port: this.#port,
       closing: this.#closing.signal,
       receive: (message) => this.#receive(message),
       onExit: (end) => {

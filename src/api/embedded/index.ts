@@ -7,9 +7,8 @@
  *
  *   application ── Unix socket ──▶ server thread of the process that holds the directory's lock
  *
- * (1) The only effects on the process are a listener for its exit, which closes open databases, and
- *     with `inline` a hook in `net.connect`. There are no signal handlers, V8 flags or standard
- *     output.
+ * (1) The only effects on the process are the listeners of `process-end.ts`, which close open
+ *     databases, and a hook in `net.connect`. There are no V8 flags or standard output.
  * (2) This file's declarations are shipped as they are, so they must not refer to other files,
  *     except those that it exports whole.
  */
@@ -21,7 +20,8 @@ export type * from '../../common/module-api/replies.ts';
 
 /**
  * Give every process the same options. Those of the process that owns the data apply, but the
- * strictest `appendfsync` wins, and `open` rejects if the owner lacks the `backupTo` option.
+ * strictest `appendfsync` wins, and `open` rejects if the owner lacks the `backupTo` option or
+ * cannot listen on the `port`.
  */
 export interface OpenOptions {
   /**
@@ -41,7 +41,10 @@ export interface OpenOptions {
   readonly directives?: Readonly<
     Record<string, string | number | boolean | readonly (string | number)[]>
   >;
-  /** A TCP port to listen on as well, at 127.0.0.1 unless the `bind` directive is set. */
+  /**
+   * A TCP port to listen on as well, at 127.0.0.1 unless the `bind` directive is set. 0 chooses a
+   * free one, which `db.port` then has.
+   */
   readonly port?: number;
   /**
    * Where to store hourly snapshots and, every 5 seconds, the changes: `s3://BUCKET/PREFIX` or an
@@ -214,6 +217,8 @@ export interface Database extends Emitter {
     socket?: { path: string; tls: false } | { tls: true; servername?: string };
     password?: string;
   };
+  /** The TCP port, if `open` was given the `port` option. It stays the same until `close`. */
+  readonly port: number | undefined;
   /** True while the server runs in this process. */
   readonly isOwner: boolean;
   on<Name extends keyof DatabaseEvents>(name: Name, listener: DatabaseEvents[Name]): this;

@@ -25,7 +25,7 @@ interface Entry {
 }
 
 /** The number in the name must change whenever `Entry` does. */
-const tableKey = Symbol.for('starling.databases.7');
+const tableKey = Symbol.for('starling.databases.8');
 
 const serversKey = Symbol.for('starling.servers.2');
 /** `inline` only asks for speed, so an application need not drop it when it moves to a server. */
@@ -88,6 +88,7 @@ export async function openDatabase(path: string | URL, options: object): Promise
 const ownOptions = {
   inline: 'isInline',
   keepsProcess: 'keepsProcess',
+  port: 'port',
   timeoutMs: 'timeoutMs',
 } as const;
 

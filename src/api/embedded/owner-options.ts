@@ -6,7 +6,8 @@
  *     whose sessions are still needed (server/handover.ts).
  * (2) A process that finds a running owner raises that server's policy before `open` resolves.
  * (3) The owner records its options, so that a follower with the same ones need not ask a server
- *     that may be paused. A follower cannot open if it asked for a backup that the owner lacks.
+ *     that may be paused. A follower cannot open if it asked for a backup that the owner lacks,
+ *     or for a port that the owner cannot open (tcp-port.ts).
  * (4) A process follows an owner of the previous release or a later one. It learns the release from
  *     the record, or else from the server.
  */
@@ -97,7 +98,8 @@ export function ownerArguments(candidate: Candidate, others: readonly string[]):
   const { directory, settings } = candidate;
   const { path } = directory;
   if (recordOf(path)?.carriesSessions !== true) removeHandover(path);
-  const directives: Record<string, string> = { ...settings.directives };
+  const port = `--port ${candidate.port.number ?? 0}`;
+  const directives: Record<string, string> = { ...settings.directives, port };
   if (settings.isTool) {
     for (const [name, arg] of Object.entries(recordOf(path)?.directives ?? {})) {
       // The data does not need the application's modules, and a data directory must not run code.
@@ -155,7 +157,7 @@ export async function agreeWithOwner(
   candidate: Candidate,
   holder: string,
 ): Promise<Error | undefined> {
-  const { directory, receive, settings } = candidate;
+  const { directory, port, receive, settings } = candidate;
   const { backupTo, directives, policy } = settings;
   const record = recordOf(directory.path);
   const isKnown = record?.holder === holder && !isTooOld(String(record.release));
@@ -179,22 +181,43 @@ export async function agreeWithOwner(
     });
   }
   if (theirs !== undefined && isBackedUp) warnOfOtherCode(candidate, record ?? {}, owned);
-  if (isSynced && isBackedUp) return undefined;
+  const { number } = port;
+  const hasPort = number === undefined || (number !== 0 && theirs?.port === `--port ${number}`);
+  if (isSynced && isBackedUp && hasPort) return undefined;
+  let doubt = 'durability';
   try {
-    const has = await withOwner(candidate, settings.password, async (calls) => {
-      return (isKnown ? undefined : await tooOld(calls, owned)) ?? raise(calls, policy);
+    return await withOwner(candidate, settings.password, async (calls) => {
+      const old = isKnown ? undefined : await tooOld(calls, owned);
+      if (old !== undefined) return old;
+      if ((await raise(calls, policy)) !== backupTo && backupTo !== '') {
+        return new Error(
+          `${owned}, which does not back up to ${backupTo}. Stop that process, or give it the ` +
+            'same backupTo option',
+        );
+      }
+      doubt = 'port';
+      const why = await port.askOwner(calls, unconfirmed(settings, theirs));
+      return why === undefined ? undefined : new Error(`${owned}, ${why}`);
     });
-    if (has instanceof Error) return has;
-    if (backupTo === '' || has === backupTo) return undefined;
-    return new Error(
-      `${owned}, which does not back up to ${backupTo}. Stop that process, or give it the same ` +
-        'backupTo option',
-    );
   } catch (error) {
-    const why = `${owned}, whose durability cannot be confirmed: ${(error as Error).message}`;
-    // If the owner has stopped, the next one finds this process's lock.
-    return error instanceof ReplyError || error === timedOut ? new Error(why) : undefined;
+    const why = `${owned}, whose ${doubt} cannot be confirmed: ${(error as Error).message}`;
+    if (error instanceof ReplyError || error === timedOut) return new Error(why);
+    // The owner has stopped. The next one finds this process's lock, and is asked for the port.
+    await port.choose();
+    return undefined;
   }
+}
+
+/**
+ * Returns the directives that the owner may lack. The record has no secrets, but AUTH has passed.
+ */
+function unconfirmed(
+  { directives, given }: Settings,
+  theirs: OwnerRecord['directives'] | undefined,
+): string[] {
+  return [...new Set([...given, 'bind'])].filter(
+    (name) => !/^(?:requirepass|appendfsync)$/.test(name) && theirs?.[name] !== directives[name],
+  );
 }
 
 /** The owner's handlers run this process's calls too. */

@@ -24,6 +24,7 @@ export function isServerUrl(text: unknown): boolean {
 
 export class RemoteDatabase extends Caller implements Database {
   readonly isOwner = false;
+  readonly port = undefined;
   readonly settings: Settings;
   protected readonly connections = new Connections((failures) => this.#connect(failures), '');
   readonly #url: string;

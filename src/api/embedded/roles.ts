@@ -34,15 +34,17 @@ import {
   ownerArguments,
   yields,
 } from './owner-options.ts';
+import { pause } from './pause.ts';
 import { type RunningServer, runInline, runOnThread } from './running-server.ts';
 import type { Settings } from './settings.ts';
+import type { TcpPort } from './tcp-port.ts';
 
 export interface Role {
   /** Undefined in a follower. */
   readonly server: RunningServer | undefined;
   /** Resolves when the server has stopped or the database is closed. Never rejects. */
   readonly ended: Promise<Error | undefined>;
-  /** Why the owner does not give a follower the durability that it asked for. */
+  /** Why the owner does not give a follower the durability or the port that it asked for. */
   readonly shortfall?: Error | undefined;
 }
 
@@ -51,6 +53,7 @@ export interface Candidate {
   readonly address: string;
   readonly settings: Settings;
   readonly demand: Demand;
+  readonly port: TcpPort;
   /** Ends the role, or the attempt to take one. */
   readonly closing: AbortSignal;
   readonly receive: (message: FromServer) => void;
@@ -149,6 +152,7 @@ async function runServer(candidate: Candidate, lock: Lock, release: () => void):
   const { address, closing, demand, directory, onExit, receive, settings } = candidate;
   const { path } = directory;
   const others = await otherProcesses(candidate);
+  await candidate.port.claim();
   const args = ownerArguments(candidate, others);
   closing.throwIfAborted();
   const start = {
@@ -196,17 +200,4 @@ async function runServer(candidate: Candidate, lock: Lock, release: () => void):
     void ended.then(reject);
   });
   return { server, ended };
-}
-
-/** Waits without keeping the process alive. Returns early if the database is closed. */
-export function pause(ms: number, closing?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer);
-      closing?.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = setTimeout(end, closing?.aborted ? 0 : ms).unref();
-    closing?.addEventListener('abort', end);
-  });
 }

@@ -20,6 +20,8 @@ export interface Settings {
   readonly directives: Readonly<Record<string, string>>;
   /** The directives that the caller has set. */
   readonly given: readonly string[];
+  /** 0 asks for any free port. */
+  readonly port: number | undefined;
   /** The value of `appendfsync`. */
   readonly policy: string;
   /** Empty without backups. */
@@ -55,8 +57,8 @@ const table: OptionTable<OpenOptions> = {
     },
     directives: directivesByName,
     port: {
-      takes: 'an integer from 1 to 65535',
-      accepts: (value) => Number.isInteger(value) && Number(value) > 0 && Number(value) < 65_536,
+      takes: 'an integer from 0 to 65535',
+      accepts: (value) => Number.isInteger(value) && Number(value) >= 0 && Number(value) < 65_536,
       isNumeric: true,
     },
     backupTo: aText,
@@ -122,7 +124,8 @@ export function settingsOf(unchecked: unknown, isMemory: boolean): Settings {
   const isTool = toolOption in options;
   return {
     directives: { port: `--port ${port ?? 0}`, ...Object.fromEntries(args) },
-    given: [...given.keys(), ...(port ? ['port'] : [])],
+    given: [...given.keys()],
+    port: port ?? undefined,
     policy: String(directives.appendfsync ?? 'everysec').toLowerCase(),
     backupTo: String(directives['backup-to'] ?? ''),
     aofDirectory: String(given.get('appenddirname') ?? 'appendonlydir'),
