@@ -410,7 +410,9 @@ export class DataFiles {
     const isYes = setting === 'yes' || (setting === 'embedded' && record.before === undefined);
     const isStated = isYes && record.relation.newer !== 'rdb';
     const overrules = isDefault || (hasAof && !isStated);
-    const sync = isDecisive && overrules ? 'now' : hasReaders ? 'later' : 'never';
+    // An application's thread must not wait. After a power cut, `open()` may then ask for a choice.
+    const soon = aof.log.writer.syncsInBackground ? 'later' : 'now';
+    const sync = isDecisive && overrules ? soon : hasReaders ? 'later' : 'never';
     const failed = writeRecord(platform, this.#recordPath, { record, sync });
     if (failed !== undefined && sync === 'now') {
       log.write('warning', `Can't write ${this.#recordPath}: ${failed.message}`);
