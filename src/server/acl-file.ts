@@ -118,7 +118,10 @@ export function renewStamp(
 ): void {
   if (aclFile === undefined || 'failure' in aclFile) return;
   const text = restamped(aclFile.text, config.text('requirepass'));
-  if (text !== aclFile.text) disk.replaceTextNow(config.text('aclfile'), text);
+  if (text === aclFile.text) return;
+  // Replacing a symbolic link would hide later edits of its target.
+  const path = disk.realPathNow?.(config.text('aclfile')) ?? config.text('aclfile');
+  if (typeof path === 'string') disk.replaceTextNow(path, text);
 }
 
 /** Adds the configured roles and users to `users`, which has only applied `requirepass` so far. */

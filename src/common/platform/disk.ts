@@ -33,6 +33,9 @@ export interface Disk {
   /** Gives a file a second name, which must be unused. Not every file system can. */
   linkNow(from: string, to: string): Failure | undefined;
 
+  /** Resolves the symbolic links in a path. Absent if there are none. */
+  realPathNow?(path: string): string | Failure;
+
   /** Sets the Unix permissions. Absent if there are none. */
   chmodNow?(path: string, mode: number): Failure | undefined;
   /** Sets a file's modification time, in Unix milliseconds. */

@@ -67,6 +67,7 @@ export function nodeDisk(
     },
     renameNow: (from, to) => replacing.retryNow(() => renameNow(at(from), at(to))),
     linkNow: (from, to) => attemptVoid(() => fs.linkSync(at(from), at(to))),
+    realPathNow: (path) => attempt(() => fs.realpathSync.native(at(path), 'latin1')),
     chmodNow: (path, mode) => attemptVoid(() => fs.chmodSync(at(path), mode)),
     unlink(path, done) {
       replacing.retry((tried) => fs.unlink(at(path), answerVoid(tried)), done);

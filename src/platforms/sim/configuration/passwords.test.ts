@@ -171,6 +171,19 @@ test('a rotation that ACL SAVE has stored can be rolled back with --requirepass'
   }
 });
 
+test('a start does not replace a symbolic link to the ACL file', () => {
+  const node = afterAclSave('CONFIG SET requirepass new-secret');
+  const [target, saved] = ['/etc/target.acl', node.file(aclFile)];
+  node.edit(target, saved);
+  node.args = [mainFile, '--requirepass', 'new-secret'];
+  node.start((platform) => {
+    platform.disk.realPathNow = (path) => (path === aclFile ? target : path);
+    return platform;
+  });
+  assert.equal(node.file(aclFile), saved);
+  assert.notEqual(node.file(target), saved);
+});
+
 test('a rotation that ACL SAVE and then a rewrite have stored can be rolled back', () => {
   const node = started(`aclfile ${aclFile}\nrequirepass old-secret\n`, { [aclFile]: '' });
   node.ask('AUTH', 'old-secret');
