@@ -130,13 +130,27 @@ for (const end of ['kill', 'shutdown']) {
     if (end === 'kill') old.machine.crash();
     else old.shutDown();
     const next = write(site, site.start(takingOver), 'b');
-    old.start();
+    assert.match(JSON.stringify(old.start().ask('APPEND', 'log', 'x')), /READONLY/);
     site.live(20);
     assert.match(JSON.stringify(old.ask('APPEND', 'log', 'x')), /READONLY/);
     assert.equal(next.info('backup_health'), 'ok');
     assert.equal(restored(site), 'ab');
   });
 }
+
+test('a restart with backup-take-over delays writes only briefly, even without the bucket', () => {
+  const site = new Site();
+  const only = write(site, site.start(takingOver), 'a');
+  for (const isPartitioned of [false, true]) {
+    only.machine.crash();
+    only.isPartitioned = isPartitioned;
+    only.start();
+    const startUs = site.world.nowUs;
+    assert.equal(only.ask('APPEND', 'log', 'x'), isPartitioned ? 3 : 2);
+    assert.ok(site.world.nowUs - startUs < (isPartitioned ? 5_500_000 : 1_000_000));
+    site.live(30);
+  }
+});
 
 test('a takeover looks up no credentials while writes are paused', () => {
   const site = new Site();

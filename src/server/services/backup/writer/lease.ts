@@ -14,7 +14,8 @@
  *     last signal has another token, or if the sender of that signal still answers.
  * (4) `stopped` says that the backup has every acknowledged write.
  * (5) A takeover outlasts a restart, which leads from `opening` to `released`. The directory
- *     records it, and a server that was not running at the time finds it in the signals.
+ *     records it, and a server that was not running at the time finds it in the signals. If
+ *     takeovers are stated, writes wait briefly for that listing.
  */
 import { assert } from '../../../../common/base/assert.ts';
 import { Failure } from '../../../../common/platform/failure.ts';
@@ -56,7 +57,9 @@ interface OwnHistory {
   readonly isRejected: boolean;
 }
 
+const never = Number.POSITIVE_INFINITY;
 const handoverPollUs = 250_000;
+const firstListingMsMax = 5000;
 /** A handover is declined if the last writes are not uploaded in this time. */
 const yieldingUsMax = 60_000_000;
 /** A server that still serves this long after `stop` has not ended after all. */
@@ -85,6 +88,8 @@ export class Lease {
   #confirmedMs = 0;
   #stopped = { changes: 0, atUs: 0 };
   #rivalHost = '';
+  /** True until the listing of (5) has begun. */
+  #mayBeReplaced = false;
 
   constructor(
     server: BackupHost,
@@ -156,11 +161,38 @@ export class Lease {
 
   /** See (5). Under another destination or name, the data is a copy. */
   continueHandover(): void {
-    const [, name = '', backup] =
-      /^([^ ]+) (.*)$/.exec(this.#uploader.provenance.recorded?.handover ?? '') ?? [];
+    const { config, engine, platform } = this.#server;
+    const { recorded } = this.#uploader.provenance;
+    const [, name = '', backup] = /^([^ ]+) (.*)$/.exec(recorded?.handover ?? '') ?? [];
     const signal = parseSignal({ name, sizeBytes: 0 });
-    if (signal !== undefined && backup === this.#backup && this.#phase === 'opening')
-      this.#release(signal);
+    if (this.#phase !== 'opening' || this.awaitsAdmission) return;
+    if (signal !== undefined && backup === this.#backup) this.#release(signal);
+    else if (config.bool('backup-take-over') && recorded?.tokens?.length && this.#canYield) {
+      this.#mayBeReplaced = true;
+      engine.beginPause('handover', 'write', platform.clock.nowMs() + firstListingMsMax);
+    }
+  }
+
+  /** See (5). The inquiry would be too late, because it waits for a crashed run's answer. */
+  #lookForSuccessor(): void {
+    const { engine, platform } = this.#server;
+    this.#mayBeReplaced = false;
+    this.#signals.list(
+      this.#awaiting(() => {
+        const last = this.#signals.lastWordOf(this.#id);
+        const isOwn = this.#uploader.provenance.tokens?.includes(last?.token ?? '') === true;
+        const claim = this.#signals.takeover(isOwn ? this.#afterWord(last) : never, this.#tokens);
+        const isPaused = engine.pause.isActiveFor('handover', platform.clock.nowMs());
+        if (claim !== undefined && isPaused) this.#release(claim);
+        else engine.unpause('handover');
+      }),
+    );
+  }
+
+  /** The number from which another server's signal means that it has replaced this one. */
+  #afterWord(last: Signal | undefined): number {
+    const isAlone = this.#uploader.provenance.tokens !== undefined && this.#canYield;
+    return last !== undefined && isAlone ? last.number + 1 : never;
   }
 
   get #backup(): string {
@@ -190,6 +222,7 @@ export class Lease {
     if (this.#isBusy || this.#advanceHandover() || engine.monotonicUs() < this.#dueUs) return;
     if (this.#phase === 'held' && this.#history.isRejected) this.#signOff('rejected');
     else if (this.#phase === 'held' || this.#handover !== undefined) this.#poll();
+    else if (this.#phase === 'opening' && this.#mayBeReplaced) this.#lookForSuccessor();
     else if (this.#phase === 'opening' && this.#uploader.snapshotter.mayRetry) this.#open();
   }
 
@@ -286,9 +319,8 @@ export class Lease {
 
   /** See (5). Writes that only this run has are uploaded first, as after a partition. */
   #continueFrom(last: Signal | undefined): void {
-    const { provenance, snapshotter } = this.#uploader;
-    const isAlone = last !== undefined && provenance.tokens !== undefined && this.#canYield;
-    const from = isAlone ? last.number + 1 : Number.POSITIVE_INFINITY;
+    const { snapshotter } = this.#uploader;
+    const from = this.#afterWord(last);
     const claim = this.#signals.takeover(from, this.#tokens);
     if (claim !== undefined && this.#server.engine.stats.changes === 0) {
       this.#release(claim);
