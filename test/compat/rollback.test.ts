@@ -211,10 +211,9 @@ describe('the evidence of a restart', { concurrency: 2 }, () => {
     await replica.peer.text('CONFIG', 'SET', 'replica-on-rollback', 'refuse');
     const old = await started(t, primary);
     await until('the Sentinel knows', () => sentinel.log.includes('+master-rollback'));
-    await old.peer.text('SET', 'saved', 'too-early');
+    await assert.rejects(old.peer.text('SET', 'saved', 'too-early'), /MASTERDOWN .* copied/);
     await replica.peer.text('REPLICAOF', 'NO', 'ONE');
     await isReplaced(old, replica);
-    assert.match(shell(old, 'cat lost-writes*'), /too-early/);
   });
 
   test('with semi-synchronous writes, a failover follows SHUTDOWN NOSAVE', async (t) => {
