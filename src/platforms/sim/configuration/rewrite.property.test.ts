@@ -11,7 +11,7 @@ import { directives } from '../../../database/engine/config/directives/table.ts'
 import { quote } from '../../../database/engine/config/split-args.ts';
 import { ConfiguredNode, mainFile } from './testing.ts';
 
-const seeds = Number(process.env.STARLING_CONFIG_SEEDS ?? 25);
+const seeds = Number(process.env.STARLING_CONFIG_SEEDS ?? 36);
 
 const modes = {
   standalone: '',
