@@ -366,8 +366,8 @@ test('a blocked client that leaves during the pause pops nothing', async (t) => 
 
 test("a client of the next owner's port cannot publish before the subscribers are back", async (t) => {
   const [processes, port] = [new Processes(t), await freePort()];
-  const first = await processes.open();
   const directives = { 'key-load-delay': 1000, 'loading-process-events-interval-bytes': 1024 };
+  const first = await processes.open({ directives });
   const subscriber = processes.connect(await processes.open({ port, directives }));
   await subscriber.run('SUBSCRIBE', 'news');
   await Promise.all(Array.from({ length: 300 }, (_, i) => first.call('SET', i, i)));
