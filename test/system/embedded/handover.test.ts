@@ -110,7 +110,11 @@ test('a suspended owner fails commands, but a blocked command has no limit', onU
   const blocked = client.blPop('none', 0);
   assert.equal(await db.call('BLPOP', 'none', 1), null);
   owner.child.kill('SIGSTOP');
-  const calls = [blocked, db.call('PING'), db.connection().call('PING')];
+  // The server's thread may answer a few more calls before the signal stops it.
+  const pingAlways = async (caller: Pick<typeof db, 'call'>): Promise<never> => {
+    for (;;) await caller.call('PING');
+  };
+  const calls = [blocked, pingAlways(db), pingAlways(db.connection())];
   await Promise.all(calls.map((call) => assert.rejects(call, /has not replied for 800 ms/)));
   owner.child.kill('SIGCONT');
   assert.equal(await db.call('PING'), 'PONG');
