@@ -9,7 +9,7 @@ import {
 } from '../../database/persistence/restart/file-survey.ts';
 import type { Server } from '../server.ts';
 
-/** Loading a file applies these anew to each value. */
+/** Loading a file applies these again to each value. */
 const shapingDirectives = [
   'databases',
   'hash-max-listpack-entries',
